@@ -160,7 +160,8 @@ public interface Codec<T extends @Nullable Object> {
             }
 
             @Override
-            @SuppressWarnings("NullAway") // NullAway does not recognize that this codec's values may be null.
+            // Suppresses a false warning: the null checker does not recognize that this codec's values may be null.
+            @SuppressWarnings("NullAway")
             public @Nullable Void decode(byte[] bytes) {
                 if (bytes.length != 0) {
                     throw new IllegalArgumentException("nothing: " + bytes.length + " bytes, must be 0");

@@ -250,7 +250,7 @@ public final class HostClient implements AutoCloseable {
      * @throws IllegalArgumentException if the name is not a valid name for a set of shards
      * @throws RaftException if no shards with this name, type and kind exist, or no host responds in time
      */
-    @SuppressWarnings("unchecked") // Safe: the cached shards have the same group type.
+    @SuppressWarnings("unchecked") // The cast is safe, because the cached shards have the same group type.
     public <C, R extends @Nullable Object> Shards<C, R> shards(String name, GroupType<C, R, ?> type) {
         KnownShards known = knownShards.get(name);
         if (known != null && known.isDeleted().getAsBoolean()) {

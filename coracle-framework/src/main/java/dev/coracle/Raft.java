@@ -474,7 +474,8 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * @param term the term in which this member must currently be the leader for the request to succeed
      * @return a future that completes when the member has stepped down, or fails if it is not the leader in that term
      */
-    @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
+    // Suppresses a false warning: the null checker does not know that a Void is always null.
+    @SuppressWarnings("NullAway")
     public CompletableFuture<@Nullable Void> stepDown(long term) {
         return this.<@Nullable Void>inspect((engine, reply) -> engine.leadership()
                 .stepDown(term, deadline(), ReplyCallbackFactory.onDone(reply, done -> reply.done(null))));

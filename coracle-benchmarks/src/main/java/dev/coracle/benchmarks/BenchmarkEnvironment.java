@@ -24,7 +24,9 @@ public final class BenchmarkEnvironment implements AutoCloseable {
     private final Thread atExit = new Thread(this::interrupt, "coracle-bench-end");
     private volatile boolean interrupted;
 
-    /** Creates a session that owns {@code directory}, and deletes it with all its contents when closed. */
+    /**
+     * Creates a benchmark environment that owns {@code directory}, and deletes it with all its contents when closed.
+     */
     BenchmarkEnvironment(Path directory) {
         this.directory = directory;
         Runtime.getRuntime().addShutdownHook(atExit);
@@ -75,7 +77,7 @@ public final class BenchmarkEnvironment implements AutoCloseable {
         }
     }
 
-    /** Deletes a directory with all that is in it. */
+    /** Deletes a directory recursively. */
     public static void delete(Path directory) {
         try {
             List<Path> paths;

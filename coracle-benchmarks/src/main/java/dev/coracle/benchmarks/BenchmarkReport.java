@@ -103,7 +103,7 @@ record BenchmarkReport(
         out.flush();
     }
 
-    /** Writes everything as JSON. */
+    /** Writes the benchmark's settings and results to a JSON file. */
     void writeJson(Path file) throws IOException {
         new ObjectMapper().writerWithDefaultPrettyPrinter().writeValue(file.toFile(), this);
     }

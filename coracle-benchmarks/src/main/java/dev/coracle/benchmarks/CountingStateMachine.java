@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
 public final class CountingStateMachine implements QueryableStateMachine<byte[], @Nullable Void> {
     private long count;
 
-    /** A counter at 0. */
+    /** Creates a state machine whose count of applied commands is 0. */
     public CountingStateMachine() {}
 
-    /** How many commands were applied. */
+    /** Returns the number of commands that were applied. */
     long count() {
         return count;
     }

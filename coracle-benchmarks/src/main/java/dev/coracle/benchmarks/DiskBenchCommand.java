@@ -177,7 +177,7 @@ final class DiskBenchCommand implements Callable<Integer> {
         return member;
     }
 
-    /** Copies the newest checkpoint. */
+    /** Copies the files of the state machine's newest on-disk snapshot (checkpoint) to a new directory. */
     private void copy(Path checkpoints, Path to) throws IOException {
         List<Path> files;
         try (Stream<Path> all = Files.list(checkpoints);

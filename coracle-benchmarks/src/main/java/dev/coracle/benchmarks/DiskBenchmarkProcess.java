@@ -197,7 +197,8 @@ final class DiskBenchmarkProcess implements StorageObserver {
         final List<Long> pauses = new CopyOnWriteArrayList<>();
 
         @Override
-        @SuppressWarnings("NullAway") // NullAway loses the result's nullness through inheritance.
+        // Suppresses a false warning: the null checker loses the result's nullness through inheritance.
+        @SuppressWarnings("NullAway")
         public @Nullable Void apply(byte[] row) {
             put(Arrays.copyOf(row, Long.BYTES), row);
             return null;

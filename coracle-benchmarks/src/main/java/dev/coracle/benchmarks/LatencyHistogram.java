@@ -29,7 +29,7 @@ public final class LatencyHistogram {
         count += other.count;
     }
 
-    /** How many durations were counted. */
+    /** Returns the number of durations in this histogram. */
     public long count() {
         return count;
     }

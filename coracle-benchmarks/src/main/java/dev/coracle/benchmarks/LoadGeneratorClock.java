@@ -30,7 +30,7 @@ public interface LoadGeneratorClock {
         }
     };
 
-    /** The time, as {@link System#nanoTime}. */
+    /** Returns a monotonic time in nanoseconds, like {@link System#nanoTime}. */
     long nanoTime();
 
     /** Sleeps for at most {@code nanos} nanoseconds. */

@@ -15,7 +15,7 @@ public final class LocalCluster implements AutoCloseable {
     private final List<Raft<byte[], @Nullable Void, CountingStateMachine>> members = new CopyOnWriteArrayList<>();
     private boolean closed;
 
-    /** A cluster without nodes. */
+    /** Creates a cluster that has no nodes yet. */
     public LocalCluster() {}
 
     /**

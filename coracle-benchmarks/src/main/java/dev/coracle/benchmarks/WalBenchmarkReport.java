@@ -73,7 +73,6 @@ record WalBenchmarkReport(
         out.println();
     }
 
-    /** Prints the header of the table of appends. */
     static void printAppendHead(PrintWriter out) {
         out.printf(
                 "Entries of %d bytes, one fdatasync a batch; in turns with a bare loop of writes and fdatasyncs; own work"
@@ -131,7 +130,6 @@ record WalBenchmarkReport(
         out.flush();
     }
 
-    /** Prints the header of the table of replays. */
     static void printReplayHead(PrintWriter out) {
         out.printf("%nReplay from the page cache; in turns with reading the same files and their CRC-32C alone%n%n");
         out.printf(REPLAY_HEAD, "bytes", "", "ns", "of them", "", "", "MB", "CRC-32C", "replay in", "", "");

@@ -42,7 +42,7 @@ public final class ProtobufReader {
 
     private int wireType;
 
-    /** The last result of {@link #sharedBytes}. */
+    /** The array that {@link #sharedBytes} returned most recently. */
     private byte[] shared = NO_BYTES;
 
     private ProtobufReader(byte[] array, int start, int length, boolean viewable) {

@@ -172,7 +172,7 @@ final class BackupFileWriter {
         @Override
         public void write(byte[] bytes, int offset, int length) throws IOException {
             out.write(bytes, offset, length);
-            // checkError also flushes the stream.
+            // PrintStream hides write errors, so ask for them. The call also flushes the stream.
             if (out.checkError()) {
                 throw new IOException("writing failed: the reader has ended, or the disk is full");
             }

@@ -31,7 +31,7 @@ public final class RecordingInbound implements Transport.Inbound {
     /** The received Raft messages, except connectivity probes. */
     public final BlockingQueue<Message> messages = new LinkedBlockingQueue<>();
 
-    /** The received notes. */
+    /** The auxiliary, non-Raft messages (notes) that this node has received from its peers. */
     public final BlockingQueue<Note> notes = new LinkedBlockingQueue<>();
 
     /** Peers that could not be reached. */

@@ -75,7 +75,8 @@ final class ReadIndexQueue implements AckedIndexes {
         for (int i = 0; i < Long.BYTES; i++) {
             position |= (context.at(i) & 0xffL) << (8 * i);
         }
-        // Ignore a read number that was never issued.
+        // The heartbeat response's context is the sequence number of a read. Ignore a number that this leader never
+        // issued.
         if (position < 0 || position > newest()) {
             return;
         }

@@ -10,7 +10,7 @@ import picocli.CommandLine.ITypeConverter;
  */
 @Deprecated
 public final class DirectoryConverter implements ITypeConverter<Path> {
-    /** Called by picocli. */
+    /** Creates the converter. The command-line parser, picocli, calls this constructor. */
     public DirectoryConverter() {}
 
     @Override

@@ -49,7 +49,8 @@ public interface ActiveStateMachine<C, R extends @Nullable Object> extends State
      * machine without knowing about effects.
      */
     @Override
-    @SuppressWarnings("unchecked") // The entry's Effects object was created for command type C.
+    // The cast is safe, because the entry's Effects object was created for command type C.
+    @SuppressWarnings("unchecked")
     default R apply(C command, EntryInfo entry) {
         Optional<Effects<?>> effects = entry.effects();
         return effects.isPresent() ? apply(command, (Effects<C>) effects.get()) : apply(command);

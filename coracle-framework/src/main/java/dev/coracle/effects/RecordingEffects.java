@@ -72,7 +72,7 @@ public final class RecordingEffects<C> implements Effects<C> {
     }
 
     /** Returns all events that have been emitted to the given topic so far. */
-    @SuppressWarnings("unchecked") // Safe, because a topic's name determines its event type.
+    @SuppressWarnings("unchecked") // The cast is safe, because a topic's name determines its event type.
     public <T> List<T> events(Topic<T> topic) {
         return (List<T>) List.copyOf(events.getOrDefault(topic.name(), List.of()));
     }
@@ -81,7 +81,7 @@ public final class RecordingEffects<C> implements Effects<C> {
      * Returns the recorded, undelivered messages to the given recipient. The recipient may be a single group, a whole
      * set of shards, or the shard for one key.
      */
-    @SuppressWarnings("unchecked") // Safe, because a recipient's name determines its command type.
+    @SuppressWarnings("unchecked") // The cast is safe, because a recipient's name determines its command type.
     public <T> List<T> messages(Recipient<T> recipient) {
         return (List<T>) messages.stream()
                 .filter(sent -> sent.isFor(recipient))
@@ -116,7 +116,7 @@ public final class RecordingEffects<C> implements Effects<C> {
      * @param receiver applies one message, for example {@code command -> depot.apply(command, depotEffects)}
      * @param sender the state machine that sent the messages
      */
-    @SuppressWarnings("unchecked") // Safe, because a recipient's name determines its command type.
+    @SuppressWarnings("unchecked") // The cast is safe, because a recipient's name determines its command type.
     public <T> void deliver(Recipient<T> recipient, Consumer<? super T> receiver, ActiveStateMachine<C, ?> sender) {
         for (Sent sent : messages.stream().filter(each -> each.isFor(recipient)).toList()) {
             messages.remove(sent);

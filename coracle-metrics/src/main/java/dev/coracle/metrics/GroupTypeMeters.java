@@ -75,7 +75,7 @@ final class GroupTypeMeters {
                             && group.now.activity().vitals().toleratedFailures() == 0
                             && group.now.configuration().voters().size() > 2));
 
-    /** The latest sample of one replica. */
+    /** The most recently sampled status of one group's local replica. */
     private static final class Group {
         final String type;
 

@@ -35,7 +35,7 @@ final class OutboxAndTimerMeters {
     private final Tags tags;
     private final RegisteredMeters registrations;
 
-    // Guarded by this.
+    // The following fields are guarded by this object's lock.
     private final Set<String> topics = new HashSet<>();
     private List<EffectsStatus> sample = List.of();
     private long sampledNanos = System.nanoTime() - FRESH_NANOS;

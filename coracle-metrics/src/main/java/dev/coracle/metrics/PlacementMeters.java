@@ -33,7 +33,7 @@ final class PlacementMeters {
     private final ReplicaPlacementCache placement;
     private final LongSupplier nanoTime;
 
-    // Guarded by this.
+    // The following fields are guarded by this object's lock.
     private @Nullable PlacementStatus sample;
     private long sampledNanos;
     private Map<Stage, Long> reachedNanos = Map.of();

@@ -22,7 +22,7 @@ final class ReplicaPlacementCache {
     private final LoadAndEventHistory history;
     private final LongSupplier nanoTime;
 
-    // Guarded by this.
+    // The following fields are guarded by this object's lock.
     private CompletableFuture<Boolean> pending = CompletableFuture.completedFuture(true);
     private @Nullable PlacementStatus latest;
     private long answeredNanos;

@@ -244,7 +244,8 @@ public final class StatusPage {
      *     Use {@link #answer}.
      */
     @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // Do not inline: callers must pass all headers to answer().
+    // Callers should not inline this deprecated method. They should call answer() with all the request's headers.
+    @SuppressWarnings("InlineMeSuggester")
     public CompletableFuture<Response> post(String path, @Nullable String fetchSite) {
         return answer("POST", path, name -> name.equals("Sec-Fetch-Site") ? fetchSite : null);
     }

@@ -49,10 +49,7 @@ final class BenchmarkCommand implements Callable<Integer> {
     /** Creates the command, whose options picocli sets later. */
     BenchmarkCommand() {}
 
-    /**
-     * Runs the command and ends the process with its status: 0 for success, 1 if a contestant failed, 2 for arguments that
-     * the command does not take.
-     */
+    /** Runs the command and exits: with 0 on success, 1 if a benchmarked system failed, or 2 for invalid arguments. */
     public static void main(String[] arguments) {
         System.exit(commandLine().execute(arguments));
     }

@@ -59,7 +59,7 @@ public final class BenchmarkProcess {
         }
     }
 
-    /** The process itself. */
+    /** Returns the underlying operating system process. */
     public Process process() {
         return process;
     }

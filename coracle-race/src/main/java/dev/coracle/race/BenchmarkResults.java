@@ -8,8 +8,8 @@ import java.util.TreeMap;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Collects benchmark samples, and computes their medians and ratios. Each benchmark configuration (a {@code Cell}) is
- * measured repeatedly, once in each pass over all configurations (a turn).
+ * Collects benchmark samples, and computes their medians and ratios. Each benchmark configuration is measured
+ * repeatedly, once in each pass over all configurations (a turn).
  */
 final class BenchmarkResults {
     private final Map<BenchmarkConfiguration, Map<Integer, BenchmarkSample>> samples = new HashMap<>();

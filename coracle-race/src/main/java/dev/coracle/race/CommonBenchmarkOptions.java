@@ -7,7 +7,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 
-/** The options that the subcommands of {@code race} share. */
+/** The command-line options that all benchmark subcommands share. */
 public final class CommonBenchmarkOptions {
     @Option(
             names = "--turns",
@@ -40,7 +40,7 @@ public final class CommonBenchmarkOptions {
     @SuppressWarnings("unused") // Picocli handles this option itself.
     private boolean help;
 
-    /** Picocli sets the options. */
+    /** Creates the options with their defaults. The command-line parser, picocli, fills them in later. */
     CommonBenchmarkOptions() {}
 
     /** Validates the options, and returns the directory for the servers' files. */

@@ -48,7 +48,8 @@ public final class CoracleNode implements BenchmarkNode {
     }
 
     @Override
-    @SuppressWarnings("NullAway") // NullAway does not track nullable type arguments.
+    // Suppresses a false warning: the null checker does not track nullable type arguments.
+    @SuppressWarnings("NullAway")
     public CompletableFuture<?> read(byte[] query) {
         return member.read(counter -> counter.query(query));
     }

@@ -164,7 +164,8 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
      * Applies a command, with the entry's {@code Effects} if the subclass implements {@link ActiveStateMachine}. That
      * interface's default {@code apply(command, entry)} does the same, but never runs, because this class overrides it.
      */
-    @SuppressWarnings("unchecked") // Safe: the entry's Effects object uses this machine's command type.
+    // The cast is safe, because the entry's Effects object uses this machine's command type.
+    @SuppressWarnings("unchecked")
     private R applyWithAnyEffects(C command, EntryInfo entry) {
         return this instanceof ActiveStateMachine && entry.effects().isPresent()
                 ? ((ActiveStateMachine<C, R>) this)
@@ -376,7 +377,10 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         return "RocksDB cannot use " + directory + cause + "Check the disk and the permissions, then start again";
     }
 
-    /** A point-in-time view of the rows, backed by an iterator, which sees them as they were at its creation. */
+    /**
+     * A point-in-time view of the database's contents. It is backed by a RocksDB iterator, which does not see later
+     * writes.
+     */
     private final class Pin implements PinnedState {
         private final StateMachineDatabase database;
         private final RowWriter writer;

@@ -229,7 +229,7 @@ final class StateMachineDatabase {
 
     private void linkFiles(RocksDB.LiveFiles live, Path target) throws IOException {
         for (String file : live.files) {
-            String name = file.substring(1); // RocksDB's names start with a slash.
+            String name = file.substring(1); // Remove the leading slash that RocksDB puts before each file name.
             Path from = directory.resolve(name);
             Path to = target.resolve(name);
             if (neverChanges(name)) {

@@ -69,7 +69,9 @@ final class SimulatedClientWorkload {
         long deadline = cluster.clock().nanoTime() + 10_000_000 + random.nextInt((int) PATIENCE_NANOS);
         OutcomeRecordingCallback<@Nullable Object> answer = new OutcomeRecordingCallback<>() {
             @Override
-            @SuppressWarnings("NullAway") // NullAway ignores that Answer's type argument is nullable.
+            // Suppresses a false warning: the null checker ignores that OutcomeRecordingCallback's type argument is
+            // nullable.
+            @SuppressWarnings("NullAway")
             public void done(@Nullable Object index) {
                 super.done(index);
                 acknowledged.add(number);

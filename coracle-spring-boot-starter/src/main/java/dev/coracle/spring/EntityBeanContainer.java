@@ -145,7 +145,7 @@ final class EntityBeanContainer
     }
 
     @Override
-    @SuppressWarnings("unchecked") // Each handler is stored under the task that it handles.
+    @SuppressWarnings("unchecked") // The cast is safe, because each handler is stored under the task that it handles.
     public <S, I> @Nullable TaskHandler<S, I> handler(Task<S, I> task) {
         return (TaskHandler<S, I>) handlers.get(task);
     }

@@ -50,7 +50,8 @@ public class RaftAutoConfiguration {
     @Bean
     @Lazy(false)
     @ConditionalOnMissingBean
-    @SuppressWarnings("unchecked") // Safe: the class Codecs checks the type arguments.
+    // The casts are safe, because CodecResolver checks the state machine's type arguments at run time.
+    @SuppressWarnings("unchecked")
     Raft<?, ?, ?> raft(
             StateMachine<?, ?> machine,
             RaftProperties properties,

@@ -135,7 +135,8 @@ public class RaftHostAutoConfiguration {
         private static final String SUBJECT = "the replica of the state machine";
 
         @Bean
-        @SuppressWarnings("unchecked") // Codecs checks the type arguments at run time.
+        // The casts are safe, because CodecResolver checks the state machine's type arguments at run time.
+        @SuppressWarnings("unchecked")
         StateMachineGroup coracleMachineGroup(
                 StateMachine<?, ?> machine, RaftProperties properties, ConfigurableListableBeanFactory beans) {
             try {

@@ -21,7 +21,8 @@ import org.springframework.web.bind.annotation.RequestHeader;
  * page is under {@code /store}. If the application runs no other Raft member, that page is also the endpoint's root
  * page. The class is not final, so that aspects can proxy it.
  */
-@SuppressWarnings("removal") // The replacement, WebEndpoint, cannot read the headers for the CSRF check.
+// Uses a deprecated kind of endpoint, because its replacement, WebEndpoint, cannot read the headers for the CSRF check.
+@SuppressWarnings("removal")
 @RestControllerEndpoint(id = "coracle")
 class StatusEndpoint {
     private static final String STORE = "/{store:store}";

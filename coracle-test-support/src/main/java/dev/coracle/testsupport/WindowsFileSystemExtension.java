@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Windows. The files are still stored on the real disk. On Windows itself, this extension does nothing.
  */
 public final class WindowsFileSystemExtension implements BeforeEachCallback {
-    /** Called by JUnit. */
+    /** Creates the extension. JUnit calls this constructor. */
     public WindowsFileSystemExtension() {}
 
     @Override

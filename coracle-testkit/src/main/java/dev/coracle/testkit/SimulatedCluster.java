@@ -184,7 +184,7 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
      *
      * @throws ClassCastException if the member's state machine is not a {@code machineType}
      */
-    @SuppressWarnings("unchecked") // Safe: the state machine's class is checked below.
+    @SuppressWarnings("unchecked") // The cast is safe, because the state machine's class is checked below.
     public <S extends StateMachine<C, R>> @Nullable Raft<C, R, S> member(int host, Class<S> machineType) {
         StateMachineChecker<C, R>.CheckedMachine machine = cluster.machine(host);
         if (machine != null) {

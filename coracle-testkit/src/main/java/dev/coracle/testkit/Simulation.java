@@ -105,7 +105,8 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
      * @deprecated despite its name, it does not simulate {@code coracle-store}; {@link #ofSharedStructures} does
      */
     @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // @InlineMe would need a dependency on Error Prone.
+    // This deprecated method has no @InlineMe annotation, because that would add a dependency on Error Prone.
+    @SuppressWarnings("InlineMeSuggester")
     public static Simulation<?, ?, ?> ofStore() {
         return ofRegisters();
     }

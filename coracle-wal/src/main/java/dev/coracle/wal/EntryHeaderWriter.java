@@ -78,7 +78,7 @@ final class EntryHeaderWriter {
 
     private void takeIndex(long next) {
         if (next == index + 1 && (next & 0x7f) != 0) {
-            // Only the lowest seven bits of the index have changed.
+            // Only the lowest seven bits of the index have changed, so increment its cached varint encoding in place.
             indexWord++;
         } else {
             indexBytes = Varints.size(next);

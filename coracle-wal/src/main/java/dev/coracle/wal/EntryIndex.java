@@ -111,7 +111,8 @@ final class EntryIndex {
      *
      * @param checksum the running checksum of all data before the entry
      */
-    @SuppressWarnings("ReferenceEquality") // Comparing segments with == only selects a fast path.
+    // Comparing segments by identity is safe, because it only selects a fast path.
+    @SuppressWarnings("ReferenceEquality")
     void add(long index, WalSegment where, long offset, int checksum) {
         if (where == segment && index > placeIndex && offset - placeOffset < SPACING_BYTES) {
             lastOffset = offset;

@@ -19,7 +19,7 @@ record LastSyncedPosition(SegmentName segment, long offset, long index, long ter
     /** The size in bytes of an encoded sync position. */
     static final int BYTES = 7 * Long.BYTES + 3 * Integer.BYTES;
 
-    /** The magic number that starts an encoded mark: "CORSYNC1" in ASCII. */
+    /** The magic number at the start of an encoded sync position: "CORSYNC1" in ASCII. */
     private static final long MAGIC = 0x31434e5953524f43L;
 
     private static final int CLOSED = 1;

@@ -399,7 +399,7 @@ public final class WalLogStore implements LogStore {
     /** Checks whether an exception's message reports a full disk. Java does not expose the error number. */
     private static boolean saysNoSpace(IOException e) {
         String text = String.valueOf(e.getMessage());
-        // The second message is the one that Windows uses.
+        // Match the "disk full" error messages of both Unix and Windows.
         return text.contains("No space left") || text.contains("not enough space on the disk");
     }
 

@@ -27,7 +27,7 @@ public class ProposeBenchmark {
     /** The list of entries to propose. It is reused, as in a node, because the core does not keep the list. */
     private final List<Entry> batch = new ArrayList<>();
 
-    /** Elects a leader. */
+    /** Sets up the benchmark by creating an in-memory cluster with an elected leader. */
     @Setup
     public void elect() {
         cluster = new InMemoryRaftCluster(cores);

@@ -20,7 +20,8 @@ record BankWorkload(Runnable stop, BankWorkload.Audit audit) {
         long run() throws IOException, InterruptedException, ExecutionException;
     }
 
-    @SuppressWarnings("deprecation") // Only the old Bank tests state machine timers and idempotency keys.
+    // Uses the deprecated Bank example, because only it tests timers and idempotency keys on plain state machines.
+    @SuppressWarnings("deprecation")
     static BankWorkload ofMachines(Supplier<HostClient> clients, Path statement)
             throws InterruptedException, ExecutionException {
         Bank bank = new Bank(clients.get(), statement);

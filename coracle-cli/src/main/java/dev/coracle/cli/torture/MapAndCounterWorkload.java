@@ -72,7 +72,8 @@ final class MapAndCounterWorkload implements AutoCloseable {
         }
     }
 
-    @SuppressWarnings("NullAway") // NullAway does not track nullness through type arguments.
+    // Suppresses a false warning: the null checker does not track nullness through type arguments.
+    @SuppressWarnings("NullAway")
     private void useMap(String client, StoreMap<Long> map, SplittableRandom random) {
         int key = random.nextInt(KEYS);
         String text = String.valueOf(key);
@@ -110,7 +111,8 @@ final class MapAndCounterWorkload implements AutoCloseable {
     }
 
     /** Reads every key and the counter, so that the history includes the state after the last fault. */
-    @SuppressWarnings("NullAway") // NullAway does not track nullness through type arguments.
+    // Suppresses a false warning: the null checker does not track nullness through type arguments.
+    @SuppressWarnings("NullAway")
     private void readBack(Store store) {
         String client = "last reader";
         StoreMap<Long> map = store.map(MAP, Codec.int64());

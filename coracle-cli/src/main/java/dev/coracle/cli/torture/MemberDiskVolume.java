@@ -71,7 +71,6 @@ final class MemberDiskVolume {
         return root;
     }
 
-    /** The member's data directory. */
     Path data() {
         return root.resolve("data");
     }

@@ -38,7 +38,7 @@ final class MultiGroupTortureSupport implements AutoCloseable {
     private final Path statement;
     private final StorageEventLog events;
     private final List<HostClient> clients = new ArrayList<>();
-    /** Null until the bank has started. */
+    /** The workload that transfers money between bank accounts, or null until it has started. */
     private @Nullable BankWorkload bank;
 
     private @Nullable ReplicaMoveWorkload moves;

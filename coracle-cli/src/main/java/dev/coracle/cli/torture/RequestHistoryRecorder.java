@@ -121,7 +121,8 @@ final class RequestHistoryRecorder {
         end(operation, Outcome.UNKNOWN, null);
     }
 
-    @SuppressWarnings("NullAway") // NullAway does not track nullness through type arguments.
+    // Suppresses a false warning: the null checker does not track nullness through type arguments.
+    @SuppressWarnings("NullAway")
     private void end(int operation, Outcome outcome, @Nullable Object output) {
         long now = nanoClock.getAsLong();
         outcomes[outcome.ordinal()]++;
@@ -177,7 +178,6 @@ final class RequestHistoryRecorder {
         return outcomes[outcome.ordinal()];
     }
 
-    /** How many writes were acknowledged. */
     synchronized int acknowledged() {
         return acknowledged;
     }

@@ -69,7 +69,7 @@ final class StalledClientWorkload implements AutoCloseable {
                 send(channel, RANGE, largeRange(), deaf);
             }
             for (int i = 0; i < WATCHES; i++) {
-                // A WatchRequest with a create_request for all keys.
+                // Open a watch on all keys. The message is etcd's WatchRequest with its create_request field set.
                 send(channel, WATCH, message(range("\0", "\0")), deaf);
             }
             channel.awaitTermination(CONNECTION_SECONDS, TimeUnit.SECONDS);

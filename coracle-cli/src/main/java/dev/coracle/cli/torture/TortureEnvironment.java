@@ -89,7 +89,6 @@ final class TortureEnvironment {
         return there;
     }
 
-    /** The file system of a member. */
     MemberDiskVolume volume(int member) {
         return volumes.get(member);
     }

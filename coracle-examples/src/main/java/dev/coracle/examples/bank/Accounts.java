@@ -53,7 +53,7 @@ public final class Accounts
     /** The event published for each balance change. Bookings are numbered per account. */
     public record Booked(String account, long number, long cents) {}
 
-    /** One account. */
+    /** The state of one account: its balance in cents, and the number of changes to that balance so far. */
     public record Account(long cents, long bookings) {}
 
     /** The state as stored in a snapshot. */

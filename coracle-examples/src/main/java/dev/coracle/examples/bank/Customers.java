@@ -69,7 +69,7 @@ public final class Customers implements AutoCloseable {
         }
     }
 
-    /** Starts no further request. */
+    /** Stops sending new requests, without waiting for the pending ones. */
     public void stop() {
         closed = true;
     }

@@ -74,7 +74,8 @@ public final class Ledger {
      * Sends a deliberately invalid {@code Hold} command, to show that a failing command is rolled back. The command has
      * no duration, so its handler throws after it has deducted the money. Returns the error that the caller receives.
      */
-    @SuppressWarnings("NullAway") // The null duration is deliberate.
+    // This method deliberately passes a null duration, to make the command's handler throw.
+    @SuppressWarnings("NullAway")
     public String sendBrokenHold() throws IOException, InterruptedException, ExecutionException {
         try {
             accounts.of(BalanceAuditor.CUSTOMERS.get(0))

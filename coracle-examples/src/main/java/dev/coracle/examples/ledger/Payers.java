@@ -127,7 +127,7 @@ public final class Payers {
         pause = time;
     }
 
-    /** Starts no further request. */
+    /** Stops sending new requests, without waiting for the pending ones. */
     public void stop() {
         stopped = true;
     }

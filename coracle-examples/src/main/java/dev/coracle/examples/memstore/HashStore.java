@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The state machine. It needs no lock: the member runs commands and reads on one thread. */
 final class HashStore implements StateMachine<Insert, @Nullable Void> {
-    /** Sorted, so that members with equal states write equal snapshots. */
+    /** The stored entries. They are sorted, so that members with equal states write equal snapshots. */
     private final SortedMap<Long, String> map = new TreeMap<>(Long::compareUnsigned);
 
     Optional<String> get(long key) {
@@ -20,7 +20,7 @@ final class HashStore implements StateMachine<Insert, @Nullable Void> {
     }
 
     @Override
-    @SuppressWarnings("NullAway") // NullAway misses the nullable result type.
+    @SuppressWarnings("NullAway") // Suppresses a false warning: the null checker misses the nullable result type.
     public @Nullable Void apply(Insert insert) {
         map.put(insert.key(), insert.value());
         return null;

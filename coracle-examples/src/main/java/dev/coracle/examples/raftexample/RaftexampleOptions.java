@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
  * choose between the Go program's unsafe behavior and a safe alternative.
  */
 final class RaftexampleOptions {
-    /** When a write is acknowledged. */
+    /** The options for when the server acknowledges a write to its client. */
     enum Ack {
         APPLIED,
         PROPOSED

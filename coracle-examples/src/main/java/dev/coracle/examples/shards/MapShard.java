@@ -31,7 +31,7 @@ final class MapShard implements QueryableStateMachine<MapShard.Request, String> 
                     "map", groupName -> new MapShard(), Codec.records(Request.class), Codec.utf8())
             .stateCodec(STATE);
 
-    /** Sorted, so that replicas with equal states write equal snapshots. */
+    /** The shard's entries. They are sorted, so that replicas with equal states write equal snapshots. */
     private final Map<String, String> entries = new TreeMap<>();
 
     @Override

@@ -138,8 +138,8 @@ final class InitialStateMachineSnapshot {
     }
 
     /**
-     * Saves the state machine's state on the first call, and does nothing afterwards. Must be called on the applier
-     * thread.
+     * Saves the state machine's state on the first call, and does nothing afterwards. Must be called on the state
+     * machine's thread.
      */
     synchronized void save(StateMachine<?, ?> machine) {
         if (saveAttempted) {
@@ -160,8 +160,8 @@ final class InitialStateMachineSnapshot {
     }
 
     /**
-     * Saves the initial state and marks the state machine as changed. Called on the applier thread before a member's
-     * first change.
+     * Saves the initial state and marks the state machine as changed. Called on the state machine's thread before a
+     * member's first change.
      */
     synchronized void beforeChange(StateMachine<?, ?> machine) {
         save(machine);
@@ -179,7 +179,7 @@ final class InitialStateMachineSnapshot {
         abandoned.add(stillHangs);
     }
 
-    /** Records that a member has stopped. */
+    /** Records that a member has stopped, and therefore no longer uses the state machine instance. */
     void end() {
         users.decrementAndGet();
     }

@@ -36,7 +36,7 @@ public final class ResettableStateMachine<C, R extends @Nullable Object> impleme
      */
     private final Set<Thread> callers = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
-    /** Whether this member has changed the state machine. Accessed only by the applier thread. */
+    /** Whether this member has changed the state machine. Accessed only by the state machine's thread. */
     private boolean changed;
 
     /**
@@ -53,7 +53,7 @@ public final class ResettableStateMachine<C, R extends @Nullable Object> impleme
 
     /**
      * Reserves the state machine instance for this member, so that no other member can use it at the same time. Called
-     * before the applier thread starts. See {@link InitialStateMachineSnapshot#begin}.
+     * before the state machine's thread starts. See {@link InitialStateMachineSnapshot#begin}.
      */
     public void begin(boolean hasSnapshot) throws StartException {
         if (onDisk) {
@@ -63,7 +63,7 @@ public final class ResettableStateMachine<C, R extends @Nullable Object> impleme
         }
     }
 
-    /** Saves the initial state now instead of at the first command. Must be called on the applier thread. */
+    /** Saves the initial state now instead of at the first command. Must be called on the state machine's thread. */
     public void saveInitialState() {
         callers.add(Thread.currentThread());
         if (!onDisk) {

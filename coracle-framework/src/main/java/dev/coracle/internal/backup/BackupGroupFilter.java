@@ -36,7 +36,7 @@ public record BackupGroupFilter(
                 catalogue, named == null ? clustersIn(catalogue).keySet() : named);
     }
 
-    /** Returns whether the selection includes every group in the catalogue. */
+    /** Returns whether this filter selects all of the cluster's groups. */
     public boolean covers(GroupCatalogueState catalogue) {
         return catalogue.groups().keySet().stream().allMatch(wanted);
     }
@@ -47,8 +47,8 @@ public record BackupGroupFilter(
     }
 
     /**
-     * Returns true if no selected group was created, deleted, restored or recovered between two states of the
-     * catalogue.
+     * Returns true if no selected group was created, deleted, restored or recovered between two states of the cluster's
+     * catalogue of groups.
      */
     boolean isUnchanged(GroupCatalogueState before, GroupCatalogueState after) {
         long stillThere = after.groups().values().stream()

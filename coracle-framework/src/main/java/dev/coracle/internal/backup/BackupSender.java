@@ -105,7 +105,7 @@ public final class BackupSender implements AutoCloseable {
                     + " backups already: ask another member, or retry later");
             return;
         }
-        // Make the number odd, so that it never equals BEGIN.
+        // Choose a new ID for this backup transfer. Make it odd, so that it never equals the reserved value BEGIN.
         lastNumber = Math.max(lastNumber + 1, clock.nanoTime()) | 1;
         keepOpen(lastNumber, opened.source(), opened.source().data());
         responder.answer(

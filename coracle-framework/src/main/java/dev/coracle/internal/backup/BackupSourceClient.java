@@ -28,8 +28,8 @@ public interface BackupSourceClient {
     }
 
     /**
-     * Returns the IDs of the hosts as of the last read of the catalogue. The host from which the backup should
-     * preferably be downloaded comes first.
+     * Returns the IDs of the hosts as of the last read of the cluster's catalogue of groups. The host from which the
+     * backup should preferably be downloaded comes first.
      */
     List<Long> ids();
 

@@ -42,8 +42,8 @@ public final class ConsistentBackup {
 
     /**
      * The maximum number of times that a backup pauses to wait for a group that is not running.
-     * {@code MAX_PAUSES_IF_CHANGED} applies instead if the group's catalogue record has changed during the backup,
-     * because such a group is probably just starting.
+     * {@code MAX_PAUSES_IF_CHANGED} applies instead if the group's metadata has changed during the backup, because such
+     * a group is probably just starting.
      */
     private static final int MAX_PAUSES = 7;
 

@@ -59,7 +59,7 @@ public final class ConsistentBackupSender implements AutoCloseable {
          */
         long last;
 
-        /** The term of the entry before {@code first}. */
+        /** The term of the log entry that precedes the first entry to send. */
         long term;
 
         Part(ConsistentBackupSource source, LogRetentionHolds.Hold hold, BackupSource.Opened snapshot) {
@@ -75,7 +75,10 @@ public final class ConsistentBackupSender implements AutoCloseable {
     }
 
     private static final class Cut {
-        /** The backup's parts, by group name. The thread that removes a part must release it. */
+        /**
+         * Each group's part of the backup, by group name. The thread that removes a part from this map must release its
+         * resources.
+         */
         final Map<String, Part> parts = new ConcurrentSkipListMap<>();
 
         /**

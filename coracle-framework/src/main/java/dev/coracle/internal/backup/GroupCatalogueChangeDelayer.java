@@ -15,8 +15,8 @@ import java.util.concurrent.TimeUnit;
  */
 public final class GroupCatalogueChangeDelayer {
     /**
-     * How long a backup's request to delay catalogue changes stays in force unless it is renewed. The request expires
-     * so that a client that has disappeared cannot delay changes forever.
+     * How long a running backup can delay changes to the cluster's list of groups without renewing its request. The
+     * request expires so that a client that has disappeared cannot delay changes forever.
      */
     private static final long LEASE_NANOS = TimeUnit.SECONDS.toNanos(15);
 
@@ -25,7 +25,10 @@ public final class GroupCatalogueChangeDelayer {
     private final MemberClockAndTimeouts timing;
     private final World.Worker worker;
 
-    /** The time at which each backup last asked for catalogue changes to be delayed, by backup number. */
+    /**
+     * The time at which each running backup last asked to delay changes to the cluster's list of groups, by backup
+     * number.
+     */
     private final Map<Long, Long> holders = new ConcurrentHashMap<>();
 
     /** The delayed changes. Accessed only by the worker thread. */

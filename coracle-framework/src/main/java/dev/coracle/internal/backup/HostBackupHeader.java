@@ -49,7 +49,7 @@ public record HostBackupHeader(List<GroupDeclaration> declarations, List<String>
     /**
      * Returns the header for a backup of the given groups.
      *
-     * @throws IllegalArgumentException if one of the groups is not in the catalogue
+     * @throws IllegalArgumentException if one of the groups is not in the cluster's catalogue of groups
      */
     public static HostBackupHeader of(GroupCatalogueState catalogue, Collection<String> wanted) {
         for (String name : wanted) {

@@ -284,7 +284,10 @@ public final class HostBackupRestorer {
             return restored;
         }
 
-        /** Initializes the root group's log with a snapshot of the given catalogue. */
+        /**
+         * Initializes the log of the cluster's metadata group (the root group) with a snapshot that contains the given
+         * list of groups.
+         */
         void foundRoot(LogStore root, BackupHeader origin, GroupCatalogueState catalogue)
                 throws IOException, StorageException {
             MemberTable.Details details = new MemberTable.Details(origin.address(), origin.incarnation());

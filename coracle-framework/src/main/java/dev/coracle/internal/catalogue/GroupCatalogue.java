@@ -33,7 +33,7 @@ public final class GroupCatalogue implements StateMachine<GroupCatalogueCommand,
 
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
-    /** The current state. Written only by the applier thread. */
+    /** The current state. Written only by the state machine's thread. */
     private volatile GroupCatalogueState state = GroupCatalogueState.EMPTY;
 
     /**
@@ -45,7 +45,8 @@ public final class GroupCatalogue implements StateMachine<GroupCatalogueCommand,
     }
 
     /**
-     * Adds a listener that is called on the applier thread after each change. The listener must not block. Thread-safe.
+     * Adds a listener that is called on the state machine's thread after each change. The listener must not block.
+     * Thread-safe.
      */
     public void addListener(Runnable listener) {
         listeners.add(listener);

@@ -19,8 +19,9 @@ public sealed interface GroupCatalogueCommand {
     Codec<GroupCatalogueCommand> CODEC = new Coding();
 
     /**
-     * The codec for catalogue commands. Every command except {@link Declare} and {@link Forget} requires the format
-     * level that introduced replica placement, so that it is never sent to older hosts that cannot decode it.
+     * The codec for the commands that change the cluster's list of groups. Every command except {@link Declare} and
+     * {@link Forget} requires the format version that introduced replica placement, so that it is never sent to older
+     * hosts that cannot decode it.
      */
     final class Coding implements Codec.Plain<GroupCatalogueCommand>, Codec.Leveled<GroupCatalogueCommand> {
         private Coding() {}
@@ -161,7 +162,7 @@ public sealed interface GroupCatalogueCommand {
         private static final int TAG = 4;
 
         /**
-         * A new set of hosts for one group. The step applies only if the group's catalogue record still equals
+         * A new set of hosts for one group. The step applies only if the group's metadata still equals
          * {@code expected}.
          */
         public record Step(GroupMetadata expected, DesiredGroupHosts layout) {}
@@ -189,8 +190,8 @@ public sealed interface GroupCatalogueCommand {
     }
 
     /**
-     * Records in the catalogue that groups have completed membership changes. Used only for groups that run on a subset
-     * of the hosts.
+     * Records in the cluster's metadata that groups have completed membership changes. Used only for groups that run on
+     * a subset of the hosts.
      */
     record Settle(List<Report> reports) implements GroupCatalogueCommand {
         private static final int TAG = 5;
@@ -325,7 +326,8 @@ public sealed interface GroupCatalogueCommand {
      * Atomically starts groups from restored logs or from surviving replicas. This is the last step of a restore or
      * recovery.
      *
-     * @param declarations the declarations of those restored groups that the catalogue does not list yet
+     * @param declarations the declarations of those restored groups that the cluster's catalogue of groups does not
+     *     list yet
      * @param applicationVersion the minimum application version that is needed to apply the groups' logs
      */
     record Found(List<GroupDeclaration> declarations, List<GroupRestorePlan> foundings, int applicationVersion)

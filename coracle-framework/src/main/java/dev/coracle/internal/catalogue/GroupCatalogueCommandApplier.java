@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class GroupCatalogueCommandApplier {
     private final GroupMetadataMap before;
 
-    /** The rows that are new or changed, by name. */
+    /** The metadata of the groups that the command has added or changed, by group name. */
     private final Map<String, GroupMetadata> changed = new TreeMap<>();
 
     private List<GroupMetadata> deleted = List.of();
@@ -47,9 +47,9 @@ final class GroupCatalogueCommandApplier {
     }
 
     /**
-     * Updates the catalogue with the groups that the application declares on its host builder. Creates the groups in
-     * {@code missing}. The groups in {@code adopted} already exist because they were created at run time, and are only
-     * marked as declared.
+     * Updates the cluster's metadata with the groups that the application declares on its host builder. Creates the
+     * groups in {@code missing}. The groups in {@code adopted} already exist because they were created at run time, and
+     * are only marked as declared.
      */
     GroupCatalogueState declare(
             List<GroupDeclaration> missing,

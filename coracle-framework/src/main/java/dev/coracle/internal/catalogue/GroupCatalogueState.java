@@ -43,7 +43,10 @@ public record GroupCatalogueState(
     /** The maximum number of hosts among which groups are placed. */
     public static final int MAX_HOSTS = 32;
 
-    /** The catalogue before the first entry. Group ID 0 and replica key 0 are reserved for the root group. */
+    /**
+     * The initial, empty state. Group IDs and replica storage keys start at 1, because 0 is reserved for the cluster's
+     * metadata group (the root group).
+     */
     public static final GroupCatalogueState EMPTY = new GroupCatalogueState(
             List.of(), GroupMetadataMap.EMPTY, Collections.emptySortedMap(), 1, 1, false, DeletedGroupRecords.NONE);
 
@@ -57,14 +60,14 @@ public record GroupCatalogueState(
 
     /**
      * The encoding version that can also represent deleted groups, restored groups, and groups created at run time.
-     * This version is written only if the catalogue has such a group.
+     * This version is written only if the cluster's catalogue of groups has such a group.
      */
     private static final int VERSION = 3;
 
     /**
      * Returns the initial catalogue for a cluster of one host, into which the named groups are about to be restored.
-     * The catalogue lists those groups as deleted. Otherwise the host would create them as empty groups before the
-     * restore, because the application declares them.
+     * The cluster's catalogue of groups lists those groups as deleted. Otherwise the host would create them as empty
+     * groups before the restore, because the application declares them.
      */
     public static GroupCatalogueState awaiting(long host, Collection<String> names) {
         return new GroupCatalogueState(

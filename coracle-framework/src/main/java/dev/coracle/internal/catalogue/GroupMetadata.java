@@ -8,8 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group's record in the catalogue. The group's ID, name and traits never change. Its cluster ID changes only
- * through a restore or recovery ({@link GroupRestorePlan}).
+ * One group's record in the cluster's catalogue of groups. The group's ID, name and traits never change. Its cluster ID
+ * changes only through a restore or recovery ({@link GroupRestorePlan}).
  *
  * @param id the group's ID, assigned from 1 in order of creation
  * @param firstMembers the initial voters in ascending order, or an empty list if the group started from a snapshot.
@@ -31,7 +31,7 @@ public record GroupMetadata(
         @Nullable ReplicaAssignment assignment,
         boolean created,
         @Nullable RestoreSourceReplica seed) {
-    // The flag bits in the first byte of an encoded row.
+    // The flag bits in the first byte of a group's encoded metadata.
     private static final int ASSIGNED = 1;
     private static final int CREATED = 2;
     private static final int SEEDED = 4;

@@ -40,8 +40,8 @@ public final class GroupMetadataMap extends AbstractMap<String, GroupMetadata> {
     }
 
     /**
-     * Returns a copy without the {@code deleted} rows, in which the {@code put} rows are added or replace the rows with
-     * the same names.
+     * Returns a copy of this map without the groups in {@code deleted}, and with the groups in {@code put} added or
+     * replaced by name.
      */
     GroupMetadataMap with(Collection<GroupMetadata> deleted, Collection<GroupMetadata> put) {
         List<Map<String, GroupMetadata>> next = new ArrayList<>(buckets);
@@ -68,7 +68,8 @@ public final class GroupMetadataMap extends AbstractMap<String, GroupMetadata> {
     /**
      * Returns the sorted names of the groups that were added, changed or deleted since an earlier version of this map.
      */
-    @SuppressWarnings("ReferenceEquality") // Comparing by reference skips the buckets that both maps share.
+    // Compares hash buckets by identity, to skip the unchanged ones that both versions of the map share.
+    @SuppressWarnings("ReferenceEquality")
     public Set<String> changedSince(GroupMetadataMap earlier) {
         Set<String> names = new TreeSet<>();
         for (int i = 0; i < BUCKETS; i++) {

@@ -35,7 +35,7 @@ public record GroupRestorePlan(
 
     /**
      * Returns whether this plan can still be applied, that is, whether the group has not changed in a conflicting way
-     * since the plan was made. {@code row} is the group's catalogue row, or null if the group does not exist.
+     * since the plan was made. {@code row} is the group's metadata, or null if the group does not exist.
      */
     public boolean fits(@Nullable GroupMetadata row) {
         if (row == null) {

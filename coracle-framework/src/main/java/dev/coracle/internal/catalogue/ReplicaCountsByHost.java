@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Counts how many replicas and leaders the catalogue assigns to each host. Immutable.
+ * Counts how many replicas and leaders the cluster's catalogue of groups assigns to each host. Immutable.
  *
  * @param replicas the number of replicas on each host, including those that are being removed
  * @param staying the number of replicas that are not being removed, by host and group type

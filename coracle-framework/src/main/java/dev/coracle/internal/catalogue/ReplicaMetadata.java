@@ -7,7 +7,7 @@ import dev.coracle.internal.bytes.ByteWriter;
 import java.util.regex.Pattern;
 
 /**
- * One replica that the catalogue has placed on a host.
+ * One replica that the cluster's catalogue of groups has placed on a host.
  *
  * @param memberId the replica's member ID. Its lower 32 bits are the host ID, and its upper 32 bits are a sequence
  *     number among the replicas that were added to the group after its creation.

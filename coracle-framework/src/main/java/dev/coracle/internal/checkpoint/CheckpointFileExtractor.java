@@ -19,7 +19,7 @@ final class CheckpointFileExtractor extends OutputStream {
     private final List<CheckpointFileList.File> files;
     private final CRC32C checksum = new CRC32C();
 
-    /** The number of complete files. */
+    /** The number of files that have been extracted completely. */
     private int done;
 
     /** The file that is currently being written, or null if it has not been created yet. */

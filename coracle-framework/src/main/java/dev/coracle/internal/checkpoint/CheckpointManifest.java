@@ -34,8 +34,8 @@ final class CheckpointManifest {
     private @Nullable CheckpointFileList files;
 
     /**
-     * The offset of the section with pending effects, which directly follows the snapshot header, or -1 if the snapshot
-     * has no such section.
+     * The offset of the section with pending side effects (events, messages and timers), which directly follows the
+     * snapshot header, or -1 if the snapshot has no such section.
      */
     private int effectsAt = -1;
 

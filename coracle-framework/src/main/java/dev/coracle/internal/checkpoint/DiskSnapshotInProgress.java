@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
  * A snapshot of a disk-based state machine that is still being created. Such a snapshot consists of a checkpoint, which
  * is a directory of files.
  *
- * <p>First, the state machine creates the checkpoint on the applier thread. Then the snapshot writer checksums and
- * syncs each file that the previous checkpoint does not also contain. Finally, the writer publishes the directory, and
- * writes the list of its files.
+ * <p>First, the state machine creates the checkpoint on the state machine's thread. Then the snapshot writer checksums
+ * and syncs each file that the previous checkpoint does not also contain. Finally, the writer publishes the directory,
+ * and writes the list of its files.
  */
 final class DiskSnapshotInProgress implements StateMachineSnapshotter.PinnedFiles {
     /**
@@ -82,7 +82,7 @@ final class DiskSnapshotInProgress implements StateMachineSnapshotter.PinnedFile
     }
 
     /**
-     * Has the state machine create the checkpoint. Called on the applier thread. A failure is reported later by
+     * Has the state machine create the checkpoint. Called on the state machine's thread. A failure is reported later by
      * {@link #writeTo}.
      */
     void take(DiskStateMachine<?, ?> machine) {

@@ -20,7 +20,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The directory in which a disk-based state machine keeps its live files. Its contents are neither synced nor trusted
- * after a restart. Only the applier thread changes the directory, which may be a symbolic link or a mount point.
+ * after a restart. Only the state machine's thread changes the directory, which may be a symbolic link or a mount
+ * point.
  */
 public final class StateMachineWorkingDirectory {
     public static final String NAME = "state";

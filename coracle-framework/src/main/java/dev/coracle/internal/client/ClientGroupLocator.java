@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClientGroupLocator extends GroupLeaderHostLocator implements GroupLocationResolver.Client {
     /**
-     * The group's catalogue row, which says where the group runs. {@code rootId} is the cluster ID of the hosts that
-     * reported the row.
+     * The group's metadata, which says where the group runs, and the ID of the cluster whose hosts reported that
+     * metadata.
      */
     private record Place(long rootId, GroupMetadata row) {}
 

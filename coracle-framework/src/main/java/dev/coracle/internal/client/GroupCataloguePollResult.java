@@ -38,8 +38,8 @@ record GroupCataloguePollResult(@Nullable GroupCatalogueState latest, boolean ma
     }
 
     /**
-     * Concurrently asks the hosts at the given addresses for their copies of the catalogue. Blocks until each host has
-     * responded or timed out.
+     * Concurrently asks the hosts at the given addresses for their copies of the cluster's catalogue of groups. Blocks
+     * until each host has responded or timed out.
      */
     static GroupCataloguePollResult ask(MemberAdminClient calls, MembersReply found, Map<Long, String> addresses)
             throws IOException {

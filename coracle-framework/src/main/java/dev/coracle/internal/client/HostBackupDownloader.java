@@ -42,8 +42,8 @@ public final class HostBackupDownloader {
     private final GroupCatalogueState catalogue;
 
     /**
-     * The address of each host by ID, as of the last read of the catalogue. The host that supplied the catalogue comes
-     * first.
+     * The address of each host by ID, as of the last read of the cluster's catalogue of groups. The host that supplied
+     * the catalogue comes first.
      */
     private final Map<Long, String> addresses = new LinkedHashMap<>();
 
@@ -58,7 +58,7 @@ public final class HostBackupDownloader {
     private final long number;
     private final List<String> warnings = new ArrayList<>();
 
-    /** Whether the catalogue was ever read without confirmation by a majority of the hosts. */
+    /** Whether the cluster's catalogue of groups was ever read without confirmation by a majority of the hosts. */
     private boolean unconfirmed;
 
     /**

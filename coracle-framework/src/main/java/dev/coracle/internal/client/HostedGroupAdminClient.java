@@ -94,7 +94,8 @@ public final class HostedGroupAdminClient {
                         }));
     }
 
-    @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
+    // Suppresses a false warning: the null checker does not know that a Void is always null.
+    @SuppressWarnings("NullAway")
     public CompletableFuture<@Nullable Void> restart(String name, long host) {
         byte[] request = ReceiverIdCheck.append(new ByteWriter().text(name), host);
         return run(
@@ -114,7 +115,8 @@ public final class HostedGroupAdminClient {
                         }));
     }
 
-    @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
+    // Suppresses a false warning: the null checker does not know that a Void is always null.
+    @SuppressWarnings("NullAway")
     public CompletableFuture<@Nullable Void> transferLeadership(String name, long host) {
         long deadlineNanos = innerDeadline(calls.timeout());
         return run(name, calls.timeout(), group -> {
@@ -135,7 +137,8 @@ public final class HostedGroupAdminClient {
         });
     }
 
-    @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
+    // Suppresses a false warning: the null checker does not know that a Void is always null.
+    @SuppressWarnings("NullAway")
     public CompletableFuture<@Nullable Void> repair(String name, long host) {
         byte[] request = ReceiverIdCheck.append(new PlacementClient(calls).timed(new ByteWriter().text(name)), host);
         return run(name, calls.timeout(), group -> {

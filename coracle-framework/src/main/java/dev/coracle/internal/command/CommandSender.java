@@ -165,7 +165,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
                 : requests.send(route, new QueryTask<>(bytes, options.results, null, mayWait), bytes.length, timeout);
     }
 
-    /** Makes a call to a {@link DecidingStateMachine}. */
+    /** Sends a request that the leader's {@link DecidingStateMachine} executes. */
     public <T extends @Nullable Object> CompletableFuture<T> call(
             C request, DecidingStateMachine.Mode mode, Duration timeout, Function<R, T> reader) {
         byte[] bytes = options.commands.encode(request);
@@ -197,7 +197,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
                 : new StateMachineCallTask<>(request, mode, options.results, null);
     }
 
-    @SuppressWarnings("unchecked") // Safe: forOlderLeader() returns a request of the same type C.
+    @SuppressWarnings("unchecked") // The cast is safe, because forOlderLeader() returns a request of the same type C.
     private @Nullable Supplier<LeaderTask<R>> fallbackOf(C request, DecidingStateMachine.Mode mode) {
         return request instanceof DecidingStateMachine.Downgradable<?> newer
                 ? () -> taskOf(options.commands.encode((C) newer.forOlderLeader()), mode)

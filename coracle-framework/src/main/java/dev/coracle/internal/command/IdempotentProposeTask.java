@@ -27,7 +27,7 @@ public final class IdempotentProposeTask<R extends @Nullable Object> extends Rep
 
     @Override
     public boolean isIdempotent() {
-        return true; // Safe: the idempotency key deduplicates retries.
+        return true; // This request is safe to retry, because its idempotency key lets the cluster detect duplicates.
     }
 
     @Override

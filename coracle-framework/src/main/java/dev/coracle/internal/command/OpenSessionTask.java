@@ -18,7 +18,7 @@ import java.util.Objects;
  * @param nonce a value that becomes part of the session ID
  */
 public record OpenSessionTask(long nonce) implements LeaderTask<SessionId> {
-    /** The reason for refusing sessions during an upgrade. */
+    /** The error message for a request to open a client session before all members support sessions. */
     private static final String NO_SESSIONS_YET =
             "the leader is configured for members of versions before client sessions (olderMembers), which would stop"
                     + " at the first session: upgrade or remove them, then restart the leader without that option";

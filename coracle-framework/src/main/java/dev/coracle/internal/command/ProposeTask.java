@@ -35,7 +35,7 @@ public final class ProposeTask<R extends @Nullable Object> extends ReplicateComm
     }
 
     @Override
-    @SuppressWarnings("unchecked") // The state machine returns an R for every command.
+    @SuppressWarnings("unchecked") // The cast is safe, because the state machine returns an R for every command.
     public void perform(LeaderTaskContext local, long deadlineNanos, Reply<R> reply) {
         if (refusesEmpty(data, reply)) {
             return;

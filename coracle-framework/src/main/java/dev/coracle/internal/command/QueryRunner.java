@@ -57,7 +57,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
     private final DeferredRaftNodeReference node;
     private final long hangNanos;
 
-    /** The query that is running on the applier thread, or null. */
+    /** The query that is running on the state machine's thread, or null. */
     private volatile @Nullable Running running;
 
     /**
@@ -75,8 +75,8 @@ public final class QueryRunner<C, R extends @Nullable Object> {
     private boolean checking;
 
     /**
-     * A query that is running on the applier thread. If {@code reply} has been failed because the query hangs, a later
-     * result is ignored.
+     * A query that is running on the state machine's thread. If {@code reply} has been failed because the query hangs,
+     * a later result is ignored.
      */
     private record Running(byte[] query, long sinceNanos, Reply<?> reply) {}
 
@@ -107,7 +107,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
 
     /**
      * Runs a query that arrived in the given term, and completes {@code reply} immediately or later. Must be called on
-     * the applier thread.
+     * the state machine's thread.
      */
     void run(byte[] query, long term, long deadlineNanos, Reply<R> reply) {
         long nowNanos = route.nanoTime();

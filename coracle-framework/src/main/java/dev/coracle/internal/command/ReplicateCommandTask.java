@@ -60,7 +60,7 @@ public abstract class ReplicateCommandTask<R extends @Nullable Object> implement
      * Completes {@code reply} with the outcome of a command that was sent in a client session. The outcome is a new
      * result, a refusal, or the session's cached result of an earlier attempt.
      */
-    @SuppressWarnings({"unchecked", "NullAway"}) // The state machine's results have type R.
+    @SuppressWarnings({"unchecked", "NullAway"}) // The cast is safe, because the state machine's results have type R.
     final void complete(@Nullable Object outcome, Reply<R> reply) {
         if (outcome instanceof ClientSessionTable.Outcome.Applied applied) {
             reply.done((R) applied.result());

@@ -58,7 +58,7 @@ public final class SessionSequenceWindow {
         return new EntryEnvelope.InSession(id, nextSequence++, lowest, command);
     }
 
-    /** Removes a completed command from the window. */
+    /** Removes a completed command's sequence number from the session's set of pending commands. */
     synchronized void release(long sequence, boolean applied) {
         pending.remove(sequence);
         if (applied) {

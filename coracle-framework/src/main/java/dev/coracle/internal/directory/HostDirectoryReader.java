@@ -140,7 +140,7 @@ public final class HostDirectoryReader {
                 .toList();
     }
 
-    /** Returns the catalogue row of one of the {@link #groups}. */
+    /** Returns the metadata of a group, which must be one of the {@link #groups} in this directory. */
     public GroupMetadata row(String group) {
         GroupMetadata row = catalogue().group(group);
         if (row == null) {

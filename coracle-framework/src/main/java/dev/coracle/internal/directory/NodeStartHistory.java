@@ -122,7 +122,7 @@ public record NodeStartHistory(long generation, int admitted, List<Long> ids) {
         return ids.contains(start) || (ids.size() == MAX_STARTS && age > 0 && age <= MAX_EVICTED_AGE);
     }
 
-    /** Returns a copy with one more start. */
+    /** Returns a copy of this history that also contains the ID of a new start of the node. */
     NodeStartHistory with(long start) {
         List<Long> updated = new ArrayList<>(ids);
         updated.add(start);

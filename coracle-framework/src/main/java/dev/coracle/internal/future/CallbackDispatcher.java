@@ -62,22 +62,25 @@ public final class CallbackDispatcher implements Executor {
     }
 
     /**
-     * Creates a promise for a request that may need the applier thread. Waiting for the promise inside the member's
-     * {@code apply} throws an exception, because the wait could deadlock.
+     * Creates a promise for a request that may need the state machine's thread. Waiting for the promise inside the
+     * member's {@code apply} throws an exception, because the wait could deadlock.
      */
     public <T extends @Nullable Object> RequestPromise<T> newPromise() {
         return new RequestPromise<>(this, true);
     }
 
-    /** Creates a promise for a request that never needs the applier thread. Any thread may wait for this promise. */
+    /**
+     * Creates a promise for a request that never needs the state machine's thread. Any thread may wait for this
+     * promise.
+     */
     public <T extends @Nullable Object> RequestPromise<T> newUnguardedPromise() {
         return new RequestPromise<>(this, false);
     }
 
     /**
      * Sets the predicate that tells whether the current thread is inside the state machine's {@code apply} method. If
-     * such a thread waits for a request that only the applier thread can complete, it gets an exception instead of
-     * deadlocking.
+     * such a thread waits for a request that only the state machine's thread can complete, it gets an exception instead
+     * of deadlocking.
      */
     public void forbidWaitsWhen(BooleanSupplier isInsideApply) {
         insideApply = isInsideApply;

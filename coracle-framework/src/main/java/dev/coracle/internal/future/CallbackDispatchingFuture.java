@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
  * futures are overridden to inherit the second future's dependency too.
  */
 abstract class CallbackDispatchingFuture<T extends @Nullable Object> extends CompletableFuture<T> {
-    /** The value of {@link #need} for a future that depends on the applier thread from the start. */
+    /** The value of {@link #need} for a future that depends on the state machine's thread from the start. */
     static final CompletableFuture<Boolean> NEEDS_APPLIER = completedFuture(true);
 
     final CallbackDispatcher dispatcher;
 
     /**
-     * A future that completes as soon as this future is known to depend on the applier thread, or null if this future
-     * can never depend on that thread. The field is not reassigned after this future has been returned to the
+     * A future that completes as soon as this future is known to depend on the state machine's thread, or null if this
+     * future can never depend on that thread. The field is not reassigned after this future has been returned to the
      * application.
      */
     @Nullable
@@ -138,9 +138,9 @@ abstract class CallbackDispatchingFuture<T extends @Nullable Object> extends Com
     }
 
     /**
-     * Creates a stage as {@code thenCompose} does. The stage depends on the applier thread if either this future or the
-     * future that {@code next} returns depends on it. The latter is known only once {@code next} has run, and a thread
-     * may already be waiting for the stage by then.
+     * Creates a stage as {@code thenCompose} does. The stage depends on the state machine's thread if either this
+     * future or the future that {@code next} returns depends on it. The latter is known only once {@code next} has run,
+     * and a thread may already be waiting for the stage by then.
      */
     private <V, U> CompletableFuture<U> composed(
             Function<? super V, ? extends CompletionStage<U>> next,
@@ -157,7 +157,7 @@ abstract class CallbackDispatchingFuture<T extends @Nullable Object> extends Com
 
     /**
      * Returns a copy of {@link #need} for a derived stage. The copy completes when the original does. The caller may
-     * also complete the copy, to mark only the derived stage as dependent on the applier thread.
+     * also complete the copy, to mark only the derived stage as dependent on the state machine's thread.
      */
     private CompletableFuture<Boolean> extensibleNeed() {
         if (need == null || isDone()) {

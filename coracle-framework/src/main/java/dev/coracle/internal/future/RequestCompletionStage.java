@@ -49,9 +49,9 @@ final class RequestCompletionStage<T extends @Nullable Object> extends CallbackD
     /**
      * Prepares the current thread to wait for this stage. Returns null if the thread may simply block on this stage.
      *
-     * <p>Inside the state machine's {@code apply}, blocking would deadlock if only the applier thread can complete this
-     * stage. There, this method returns another future to wait on. That future completes as soon as this stage has
-     * completed, or is known to depend on the applier thread.
+     * <p>Inside the state machine's {@code apply}, blocking would deadlock if only the state machine's thread can
+     * complete this stage. There, this method returns another future to wait on. That future completes as soon as this
+     * stage has completed, or is known to depend on the state machine's thread.
      */
     private @Nullable CompletableFuture<?> beginWait() {
         if (isDone()) {

@@ -134,7 +134,7 @@ public class RequestPromise<T extends @Nullable Object> extends CallbackDispatch
         dispatcher.settle(this);
     }
 
-    @SuppressWarnings({"unchecked", "NullAway"}) // The result is null only if T is nullable.
+    @SuppressWarnings({"unchecked", "NullAway"}) // The cast is safe, because the result is null only if T is nullable.
     private T value() {
         return NULL.equals(outcome) ? null : (T) outcome;
     }

@@ -20,7 +20,7 @@ import dev.coracle.node.text.Phrase;
 import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.util.concurrent.TimeUnit;
 
-/** Handles the calls with which clients read the catalogue and back up a host's groups. */
+/** Handles the calls with which clients read the cluster's catalogue of groups and back up a host's groups. */
 record GroupBackupCallHandler(
         DeferredRaftNodeReference root,
         GroupCatalogue catalogue,

@@ -71,7 +71,7 @@ final class HostAssembler implements HostStartupExtension {
     private final HostStorage storage;
     private final World.Pools pools;
 
-    /** Completes once the replicas have been updated from the catalogue for the first time. */
+    /** Completes once the replicas have been updated from the cluster's catalogue of groups for the first time. */
     private final CompletableFuture<VoidResult> following = new CompletableFuture<>();
 
     /** The host's parts, or null until the root group is assembled. */
@@ -165,7 +165,8 @@ final class HostAssembler implements HostStartupExtension {
     }
 
     @Override
-    @SuppressWarnings("unchecked") // The root group's state machine is always a GroupCatalogue.
+    // The cast is safe, because the root group's state machine is always a GroupCatalogue.
+    @SuppressWarnings("unchecked")
     public void assemble(
             GroupMemberAssembler<?, ?, ?> root,
             MemberThreadsAndListeners resources,

@@ -103,7 +103,7 @@ final class ReplicaManagementRpcHandler {
         return new GroupLocations(find(names), complete);
     }
 
-    /** Returns whether this host has declared a group that the catalogue has not recorded yet. */
+    /** Returns whether this host has declared a group that the cluster's catalogue of groups has not recorded yet. */
     private boolean awaitsRecord(String name) {
         GroupCatalogueState state = catalogue.get();
         ReplicaLifecycleManager slot = replicas.slot(name);

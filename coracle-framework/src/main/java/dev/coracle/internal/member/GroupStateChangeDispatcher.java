@@ -34,7 +34,7 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
     private final Clock clock;
     private final MemberLogger log;
 
-    /** The last applied configuration. Applier thread only. */
+    /** The last applied configuration. Used only by the thread that applies log entries. */
     private ConfState configuration = Membership.NONE.configuration();
 
     /**

@@ -216,7 +216,8 @@ public final class OutboxAndTimerAssembler implements AutoCloseable {
         }
     }
 
-    @SuppressWarnings("unchecked") // The field was created with the same C and R.
+    // The cast is safe, because the processor was created with the same command and result types.
+    @SuppressWarnings("unchecked")
     <C, R extends @Nullable Object> @Nullable LeaderCallBatchProcessor<C, R> decisions() {
         return (LeaderCallBatchProcessor<C, R>) decisions;
     }

@@ -109,7 +109,7 @@ public final class LearnerPromoter {
         return replica.membership().configuration().learners().contains(node.id()) && storage.awaitsVote();
     }
 
-    /** Called on the applier thread after a membership change. */
+    /** Called on the state machine's thread after a membership change. */
     public void membershipChanged(ConfState configuration) {
         if (!storage.awaitsVote()) {
             return;

@@ -25,7 +25,7 @@ public interface MembershipProtocol {
     /** Called on the worker thread when the leader changes. The node's view may not show the new leader yet. */
     default void leaderChanged(long leader) {}
 
-    /** Called on the applier thread after a membership change. */
+    /** Called on the state machine's thread after a membership change. */
     default void membershipChanged() {}
 
     /**

@@ -97,7 +97,8 @@ public final class RaftifyLeaderProxy {
      * Performs a task by translating it to raftify's requests. Does not block, and completes {@code reply} exactly
      * once.
      */
-    @SuppressWarnings("unchecked") // Each reply matches its task's result type.
+    // The casts are safe, because each reply callback accepts the result type of its task.
+    @SuppressWarnings("unchecked")
     void perform(LeaderTask<?> task, long deadlineNanos, Reply<?> reply) {
         if (task instanceof ProposeTask<?> command) {
             if (!ProposeTask.refusesEmpty(command.data, reply)) {

@@ -115,7 +115,8 @@ public final class RaftifyLibraryLogFormat implements LogFormat {
     }
 
     @Override
-    @SuppressWarnings("NullAway") // NullAway does not track nullable type arguments.
+    // Suppresses a false warning: the null checker does not track nullable type arguments.
+    @SuppressWarnings("NullAway")
     public void applied(byte @Nullable [] context, @Nullable Object result) {
         if (context != null && context.length >= Long.BYTES && !pending.isEmpty()) {
             Reply<@Nullable Object> reply = pending.remove(sequenceOf(context));

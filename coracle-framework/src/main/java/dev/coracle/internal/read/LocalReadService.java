@@ -110,7 +110,8 @@ public final class LocalReadService<S> {
         }
     }
 
-    @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
+    // Suppresses a false warning: the null checker does not know that a Void is always null.
+    @SuppressWarnings("NullAway")
     public CompletableFuture<@Nullable Void> awaitAppliedEverywhere(long index) {
         long deadlineNanos = requests.deadline(requests.timeout());
         RequestPromise<@Nullable Void> promise = requests.newPromise();

@@ -23,7 +23,7 @@ public final class BinaryValueReader {
         this.bytes = bytes;
     }
 
-    /** Enters a nested record. */
+    /** Increments the nesting depth before a record is read, and fails if the records are nested too deeply. */
     void enter() {
         if (++depth > BinaryValueWriter.MAX_DEPTH) {
             throw new IllegalArgumentException(
@@ -31,7 +31,7 @@ public final class BinaryValueReader {
         }
     }
 
-    /** Leaves the innermost record. */
+    /** Decrements the nesting depth after a record has been read. */
     void leave() {
         depth--;
     }

@@ -41,7 +41,7 @@ final class ContainerEncoding<C> extends TypeEncoding.Reference {
     }
 
     @Override
-    @SuppressWarnings("unchecked") // The value was read from a record component of type C.
+    @SuppressWarnings("unchecked") // The cast is safe, because the value was read from a record component of type C.
     void writeValue(Object value, BinaryValueWriter out) {
         @Nullable Object[] all = elements.apply((C) value);
         out.size(all.length);

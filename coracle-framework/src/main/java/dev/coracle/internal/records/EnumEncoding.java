@@ -25,7 +25,6 @@ public final class EnumEncoding extends TypeEncoding.Reference {
         return constant(in.text(size));
     }
 
-    /** Looks up a constant by name. */
     public Object constant(String name) {
         Object constant = constants.get(name);
         if (constant == null) {

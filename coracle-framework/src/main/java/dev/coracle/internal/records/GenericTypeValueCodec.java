@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * The implementation of {@link Codec#ofType}. A value is encoded exactly as it would be as a record component in a
  * {@link RecordCodec}.
  */
-@SuppressWarnings("NullAway") // NullAway ignores the nullable type argument.
+@SuppressWarnings("NullAway") // Suppresses a false warning: the null checker ignores the nullable type argument.
 public final class GenericTypeValueCodec implements Codec.Shaped<@Nullable Object> {
     private static final TypeEncoding VOID = new TypeEncoding.Sized<Object>(
             (out, value) -> {

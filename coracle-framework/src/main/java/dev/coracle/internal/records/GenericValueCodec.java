@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * The implementation of {@link Codec#ofShape}, which reads and writes the format of {@link RecordCodec} without the
  * application's classes. Both the schema and the bytes are untrusted.
  */
-@SuppressWarnings("NullAway") // NullAway misses that the value type is nullable.
+@SuppressWarnings("NullAway") // Suppresses a false warning: the null checker misses that the value type is nullable.
 public final class GenericValueCodec implements Codec<@Nullable Object> {
     /**
      * The maximum nesting depth of values. It is higher than the limit for nested records, because it also counts

@@ -37,13 +37,15 @@ public final class NullableCodec<T> implements Codec.LenientForResults<@Nullable
     }
 
     @Override
-    @SuppressWarnings("NullAway") // NullAway does not see that this codec's values may be null.
+    // Suppresses a false warning: the null checker does not see that this codec's values may be null.
+    @SuppressWarnings("NullAway")
     public @Nullable T decode(byte[] bytes) {
         return read(bytes, guarded);
     }
 
     @Override
-    @SuppressWarnings("NullAway") // NullAway does not see that this codec's values may be null.
+    // Suppresses a false warning: the null checker does not see that this codec's values may be null.
+    @SuppressWarnings("NullAway")
     public @Nullable T decodeResult(byte[] bytes) {
         return read(bytes, lenient);
     }

@@ -4,7 +4,7 @@ import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteWriter;
 
-/** A task without a result. */
+/** A request that the leader executes, and that returns no value. */
 public interface LeaderTaskWithoutResult extends LeaderTask<VoidResult> {
     @Override
     default void writeResult(VoidResult result, ByteWriter out) {}

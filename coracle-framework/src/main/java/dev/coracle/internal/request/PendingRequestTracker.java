@@ -124,7 +124,8 @@ public final class PendingRequestTracker {
     }
 
     /** Adapts a callback-style request without a result to a future. */
-    @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
+    // Suppresses a false warning: the null checker does not know that a Void is always null.
+    @SuppressWarnings("NullAway")
     public CompletableFuture<@Nullable Void> withoutResult(Consumer<Reply<VoidResult>> request) {
         RequestPromise<@Nullable Void> promise = origin.newPromise();
         request.accept(

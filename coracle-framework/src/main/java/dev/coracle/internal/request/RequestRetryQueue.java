@@ -4,7 +4,7 @@ import dev.coracle.node.Failure;
 import java.util.List;
 import java.util.concurrent.ConcurrentSkipListMap;
 
-/** The requests of one route that are waiting for a retry. Thread-safe. */
+/** Holds the requests to one group's leader that are waiting for a retry. Thread-safe. */
 public final class RequestRetryQueue {
     /** The waiting requests by sequence number, so that the oldest is retried first. */
     private final ConcurrentSkipListMap<Long, RetryingRequest<?>> attempts = new ConcurrentSkipListMap<>();
@@ -22,7 +22,6 @@ public final class RequestRetryQueue {
         list().forEach(RetryingRequest::wake);
     }
 
-    /** Fails all waiting requests. */
     public void stopAll(Failure failure) {
         list().forEach(attempt -> attempt.stop(failure));
     }

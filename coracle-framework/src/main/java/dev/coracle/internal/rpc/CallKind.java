@@ -218,15 +218,18 @@ public enum CallKind {
     GAPS(111, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /**
-     * Returns the receiver's local, possibly stale copy of the catalogue. Used for a backup when no majority of the
-     * hosts is available.
+     * Returns the receiver's local, possibly stale copy of the cluster's catalogue of groups. Used for a backup when no
+     * majority of the hosts is available.
      */
     KNOWN_CATALOGUE(120, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /** Records or returns the completion time of the last backup. See {@code LastBackupTimeRecorder}. */
     LAST_BACKUP(127, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Passes a request to the leader's {@code DecidingStateMachine}. The request is decoded on the applier thread. */
+    /**
+     * Passes a request to the leader's {@code DecidingStateMachine}. The request is decoded on the state machine's
+     * thread.
+     */
     CALL_MACHINE(84, Role.CLIENT, Purpose.STATE_ACCESS),
 
     /**

@@ -40,10 +40,13 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     /** The first format level whose encoding has a separate flag for disk-based state machines. */
     public static final int FLAGGED_LEVEL = 5;
 
-    /** The format level of this release. */
+    /** The newest version of the data and wire formats (the format level) that this release supports. */
     public static final int LEVEL = 9;
 
-    /** The number that means "level 3 with a disk-based state machine" in encodings that have no separate flag. */
+    /**
+     * The number that stands for format version 3 with a disk-based state machine, in older encodings that have no
+     * separate flag for such state machines.
+     */
     public static final int STATED_ON_DISK = 4;
 
     /** The minimum version that can read checkpoints (snapshots made of files). */

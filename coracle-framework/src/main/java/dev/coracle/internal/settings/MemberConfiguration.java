@@ -218,7 +218,10 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     /** The event publishers, by topic name. Immutable, since copies of the settings share the map. */
     public Map<String, EventPublisherRegistration<?>> publishers = Map.of();
 
-    /** The first application version that uses effects, or 0 if the application has always used them. */
+    /**
+     * The first application version that uses side effects (events, messages and timers), or 0 if the application has
+     * always used them.
+     */
     public int effectsSince;
 
     /**
@@ -356,7 +359,9 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
         return Math.max(maxEntryBytes, 4_096);
     }
 
-    /** Checks that the settings for effects are consistent with the state machine. */
+    /**
+     * Checks that the settings for side effects (events, messages and timers) are consistent with the state machine.
+     */
     public void checkEffects() {
         require(
                 effectsSince == 0 || hasEffects(),

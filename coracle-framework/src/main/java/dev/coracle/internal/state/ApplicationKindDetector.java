@@ -35,7 +35,7 @@ public final class ApplicationKindDetector {
 
     private final CompletableFuture<Evidence> found = new CompletableFuture<>();
 
-    /** Returns a future that completes on the applier thread once the kind has been detected. */
+    /** Returns a future that completes on the state machine's thread once the kind has been detected. */
     public CompletableFuture<Evidence> found() {
         return found;
     }

@@ -107,7 +107,7 @@ public final class AppliedEntryHashChain {
         return index.get();
     }
 
-    /** Adds an entry. Applier thread only. */
+    /** Adds an applied log entry to the running hash. Must be called on the thread that applies entries. */
     void add(long newIndex, long term, byte[] data) {
         add(newIndex, term, ENTRY, data);
     }
@@ -115,8 +115,8 @@ public final class AppliedEntryHashChain {
     /**
      * Hashes an entry that other members may apply differently, because they may have expired different client
      * sessions; see {@link ClientSessionTable#isExpiryUncertain}. The hash differs from the one that {@code add} would
-     * produce. A divergence is therefore reported unless all members treat the entry alike. Must be called on the
-     * applier thread.
+     * produce. A divergence is therefore reported unless all members treat the entry alike. Must be called on the state
+     * machine's thread.
      */
     void addUncertain(long newIndex, long term, byte[] data) {
         add(newIndex, term, UNCERTAIN_ENTRY, data);
@@ -130,7 +130,7 @@ public final class AppliedEntryHashChain {
         add(newIndex, term, SKIPPED_ENTRY, data);
     }
 
-    /** Adds a configuration change. Applier thread only. */
+    /** Adds a configuration change to the running hash. Must be called on the thread that applies entries. */
     void addConfiguration(long newIndex, byte[] change) {
         add(newIndex, 0, CONFIGURATION, change);
     }
@@ -192,14 +192,17 @@ public final class AppliedEntryHashChain {
         return index << 32 | (hash & 0xffff_ffffL);
     }
 
-    /** Returns the latest hash and its log index, to be stored in a snapshot. Must be called on the applier thread. */
+    /**
+     * Returns the latest hash and its log index, to be stored in a snapshot. Must be called on the state machine's
+     * thread.
+     */
     public Point end() {
         return new Point(first.origin, index(), hash);
     }
 
     /**
-     * Restarts the hash chain from a hash that came from a snapshot or from the leader. Must be called on the applier
-     * thread.
+     * Restarts the hash chain from a hash that came from a snapshot or from the leader. Must be called on the state
+     * machine's thread.
      */
     void restore(Point point) {
         AtomicLongArray empty = new AtomicLongArray(INITIAL_HISTORY_SIZE);
@@ -240,8 +243,8 @@ public final class AppliedEntryHashChain {
         for (long i = target; i >= Math.max(begin.index, end - HISTORY_SIZE + 1) && i > 0; i--) {
             long slot = ring.getAcquire(position(ring, i));
             if ((int) (slot >>> 32) == (int) i) {
-                // The applier thread may have restored a snapshot or wrapped around the ring buffer during this search.
-                // In either case, the slot that was found cannot be trusted.
+                // The state machine's thread may have restored a snapshot or wrapped around the ring buffer during this
+                // search. In either case, the slot that was found cannot be trusted.
                 boolean valid = restoreSequence.get() == sequence && i > index() - HISTORY_SIZE;
                 return valid ? new Point(begin.origin, target, (int) slot) : null;
             }

@@ -328,7 +328,7 @@ public final class ClientSessionTable {
         cache(command, index, result == null ? NO_BYTES : result.length, kept ? result : null);
     }
 
-    /** Records that a new command returned null. */
+    /** Caches a null result for a newly applied command, so that a retry of the command gets the same result. */
     void appliedWithNullResult(EntryEnvelope.InSession command, long index) {
         cache(command, index, NULL, null);
     }

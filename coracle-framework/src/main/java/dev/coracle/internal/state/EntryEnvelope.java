@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
  * command or a framework command.
  */
 public sealed interface EntryEnvelope {
-    /** The kind byte of an application command. */
+    /** The first byte of a log entry that contains an application's command. */
     int COMMAND = 1;
 
-    /** The kind byte of a framework command. */
+    /** The first byte of a log entry that contains one of Coracle's internal commands. */
     int FRAMEWORK = 2;
 
-    /** The kind byte of an application command in a client session. */
+    /** The first byte of a log entry that contains an application's command sent in a client session. */
     int IN_SESSION = 3;
 
     /**

@@ -32,8 +32,8 @@ public interface OutboxAndTimerStateHandler<C, R extends @Nullable Object> {
     }
 
     /**
-     * Signals that the member's state machine is incompatible with the effects recorded in its log. The message tells
-     * the operator what to do.
+     * Signals that the member's state machine is incompatible with the side effects (events, messages and timers)
+     * recorded in its log. The message tells the operator what to do.
      */
     final class MismatchException extends RuntimeException {
         private static final long serialVersionUID = 1L;
@@ -58,12 +58,15 @@ public interface OutboxAndTimerStateHandler<C, R extends @Nullable Object> {
      */
     void beforeCommand(EntryInfo entry);
 
-    /** Applies a command to the state machine, and records the command's effects if it returns normally. */
+    /**
+     * Applies a command to the state machine, and records the command's side effects (events, messages and timers) if
+     * it returns normally.
+     */
     R run(StateMachine<C, R> machine, C command, EntryInfo entry);
 
     /**
-     * Applies a log entry that manages the group's effects rather than holding an application command. Returns the
-     * result for the entry's proposer.
+     * Applies a log entry that manages the group's side effects (events, messages and timers) rather than holding an
+     * application command. Returns the result for the entry's proposer.
      *
      * @param data the payload of the entry's {@link EntryEnvelope.OfEffects} envelope
      */

@@ -11,7 +11,7 @@ import java.util.function.LongSupplier;
  * may see stale values.
  */
 public final class ReplicaSizeTracker {
-    /** Observes the growth of a replica. Called on the applier thread, where an exception stops the replica. */
+    /** Observes the growth of a replica. Called on the state machine's thread, where an exception stops the replica. */
     public interface Listener {
         /**
          * Called before the replica's state grows, either by applying an entry or by reading more of a snapshot that is
@@ -42,7 +42,7 @@ public final class ReplicaSizeTracker {
 
     /**
      * Sets the listener that is notified before the replica grows or changes its configuration. Must be called before
-     * the applier thread starts.
+     * the state machine's thread starts.
      */
     public void setListener(Listener value) {
         listener = value;

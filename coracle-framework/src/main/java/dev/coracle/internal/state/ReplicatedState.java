@@ -33,8 +33,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replicated state: the application's state machine, the member table and the client sessions. Only the applier
- * thread modifies it.
+ * The replicated state: the application's state machine, the member table and the client sessions. Only the state
+ * machine's thread modifies it.
  */
 public final class ReplicatedState<C, R extends @Nullable Object> implements dev.coracle.node.StateMachine {
 
@@ -82,8 +82,8 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
     }
 
     /**
-     * Receives the marker entries of verifications, on the applier thread. A verification compares the members' states
-     * at the log index of its marker entry.
+     * Receives the marker entries of verifications, on the state machine's thread. A verification compares the members'
+     * states at the log index of its marker entry.
      */
     public interface MarkListener {
         void onMark(long index, long nonce);
@@ -190,15 +190,15 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
 
     /**
      * Sets the listener that is called for each log entry that marks an index at which the members' states are to be
-     * compared. Must be called before the applier starts.
+     * compared. Must be called before the state machine's thread starts.
      */
     public void onMark(MarkListener listener) {
         marks = listener;
     }
 
     /**
-     * Sets the listener that is called on the applier thread when the size of the sessions changes. Must be called
-     * before the applier starts.
+     * Sets the listener that is called on the state machine's thread when the size of the sessions changes. Must be
+     * called before the state machine's thread starts.
      */
     public void onSessions(Consumer<ClientSessionTable> listener) {
         onSessions = listener;
@@ -222,9 +222,9 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
     }
 
     /**
-     * Sets the membership before the first entry. Called before the applier runs.
+     * Sets the membership before the first entry. Called before the state machine's thread starts.
      *
-     * @param listener notified of changed members, addresses and incarnations, on the applier thread
+     * @param listener notified of changed members, addresses and incarnations, on the state machine's thread
      */
     public void begin(Membership initial, Consumer<Membership> listener) {
         onMembership = listener;
@@ -535,8 +535,8 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
     }
 
     /**
-     * Captures the data that a verification compares between members: the state machine's state and the pending
-     * effects. Returns empty if the state machine provides no such data.
+     * Captures the data that a verification compares between members: the state machine's state and the pending side
+     * effects (events, messages and timers). Returns empty if the state machine provides no such data.
      */
     public Optional<StateMachine.PinnedState> pinDigest() {
         StateMachine.PinnedState pending = effects.pin();

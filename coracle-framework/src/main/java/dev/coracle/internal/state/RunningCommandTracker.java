@@ -6,8 +6,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the command that the applier thread is running, in order to diagnose application errors such as exceptions and
- * blocking calls.
+ * Tracks the command that the state machine's thread is running, in order to diagnose application errors such as
+ * exceptions and blocking calls.
  */
 public final class RunningCommandTracker {
     /**
@@ -43,8 +43,8 @@ public final class RunningCommandTracker {
     }
 
     /**
-     * Runs code on the applier thread, and tracks it as if it were a command. Like a command, the code is not allowed
-     * to wait for Raft requests.
+     * Runs code on the state machine's thread, and tracks it as if it were a command. Like a command, the code is not
+     * allowed to wait for Raft requests.
      */
     public <T> T asApply(Supplier<T> code) {
         begin(lastIndex());
@@ -58,8 +58,8 @@ public final class RunningCommandTracker {
     }
 
     /**
-     * Returns whether the applier thread is running code through {@link #asApply}. The leader does so to execute
-     * commands that are not in the log.
+     * Returns whether the state machine's thread is running code through {@link #asApply}. The leader does so to
+     * execute commands that are not in the log.
      */
     boolean isDeciding() {
         return deciding;

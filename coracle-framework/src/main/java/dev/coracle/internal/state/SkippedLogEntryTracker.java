@@ -33,8 +33,8 @@ public final class SkippedLogEntryTracker {
     }
 
     /**
-     * Registers a log entry whose command is to be skipped. Must be called before the applier starts. The entry need
-     * not be in the log yet, because this member may be new or lagging.
+     * Registers a log entry whose command is to be skipped. Must be called before the state machine's thread starts.
+     * The entry need not be in the log yet, because this member may be new or lagging.
      *
      * <p>A setting that names another cluster is rejected rather than ignored. A recovered cluster keeps the old log
      * but has a new ID. If the setting with the old ID were ignored, the new cluster would apply a command that the old

@@ -49,13 +49,15 @@ public record SnapshotHeader(
 
     private static final int MAX_BYTES = 64 << 20;
 
-    /** Creates the header of a snapshot that has no effects and is not a checkpoint. */
+    /**
+     * Creates the header of a snapshot that has no side effects (events, messages and timers) and is not a checkpoint.
+     */
     public SnapshotHeader(
             MemberTable table, ClientSessionTable.Pinned sessions, AppliedEntryHashChain.@Nullable Point hash) {
         this(table, sessions, hash, false);
     }
 
-    /** Creates the header of a snapshot that has no effects. */
+    /** Creates the header of a snapshot that has no side effects (events, messages and timers). */
     public SnapshotHeader(
             MemberTable table,
             ClientSessionTable.Pinned sessions,

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the application's state to snapshots, after the header, and restores it from them. Methods are called on the
- * applier thread unless stated otherwise.
+ * state machine's thread unless stated otherwise.
  */
 public interface StateMachineSnapshotter {
     /**

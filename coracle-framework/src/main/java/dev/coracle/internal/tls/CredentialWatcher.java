@@ -18,7 +18,7 @@ public final class CredentialWatcher {
     /** Whether the credentials were used since the last poll. */
     private volatile boolean used = true;
 
-    /** Whether a poll is scheduled. */
+    /** Whether the next check for changed TLS credentials is scheduled. */
     private volatile boolean polling = true;
 
     private CredentialWatcher(CredentialFiles files, ReloadableCredentials credentials, World.Worker worker) {

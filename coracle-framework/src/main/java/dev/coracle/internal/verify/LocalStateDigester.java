@@ -107,7 +107,7 @@ public final class LocalStateDigester {
 
     /**
      * Handles a log entry that marks the index at which the members compare their states. If this member expects the
-     * entry, it captures its state and starts to hash it. Called on the applier thread.
+     * entry, it captures its state and starts to hash it. Called on the state machine's thread.
      */
     public void onMark(long index, long nonce) {
         Job job = current;
@@ -123,7 +123,7 @@ public final class LocalStateDigester {
 
     /**
      * Tests that the application's snapshot code does not hang, by capturing the state and starting to serialize it.
-     * Called on the applier thread.
+     * Called on the state machine's thread.
      *
      * @return false if the test was skipped because a snapshot or another verification has already captured the state
      */

@@ -197,7 +197,7 @@ public final class ByteBudget {
         return next;
     }
 
-    /** One group's part of a budget. Thread-safe. */
+    /** The memory that one Raft group has acquired from the shared budget. Thread-safe. */
     public static final class Share {
         /**
          * An unlimited share, for a group that is alone in its process. It accepts everything, counts nothing and takes
@@ -239,12 +239,15 @@ public final class ByteBudget {
             return budget != null;
         }
 
-        /** Returns how many bytes this share may hold at present, including those that it holds. */
+        /**
+         * Returns how many bytes of the shared memory budget this share's owner may use at present, including those
+         * that it already uses.
+         */
         public long limit() {
             return budget == null ? Long.MAX_VALUE : budget.limit(this);
         }
 
-        /** Returns the size of the whole budget, minus the bytes that all other shares hold. */
+        /** Returns the size of the shared memory budget, minus the bytes that all its other users have acquired. */
         public long leftByOthers() {
             return budget == null ? Long.MAX_VALUE : budget.leftByOthers(this);
         }

@@ -143,7 +143,8 @@ public final class ConnectionLimit implements AutoCloseable {
      * A handle for one accepted connection. The server uses it to report whether the connection belongs to a client or
      * a cluster member, and when it closes.
      */
-    @SuppressWarnings("ReferenceEquality") // Tests which set object "state" refers to, by identity.
+    // A connection's state is the set that contains it, so this class compares those sets by identity.
+    @SuppressWarnings("ReferenceEquality")
     public final class Place {
         private final Runnable evict;
 

@@ -14,17 +14,17 @@ public final class SendQueueLimiter {
     /** Whether messages are being dropped. The flag ensures that each period of drops is reported only once. */
     private final AtomicBoolean dropping = new AtomicBoolean();
 
-    /** Creates an empty backlog with the given limits. */
+    /** Creates a limiter for an empty send queue. */
     public SendQueueLimiter(int maxMessages, long maxBytes) {
         this.maxMessages = maxMessages;
         this.maxBytes = maxBytes;
     }
 
-    /** Reserves room for a message of {@code size} bytes, and returns false if the backlog is full. */
+    /** Reserves space for a message of {@code size} bytes, and returns false if the send queue is full. */
     public boolean reserve(int size) {
         long allBytes = bytes.addAndGet(size);
         int allMessages = messages.incrementAndGet();
-        // An empty backlog accepts a message of any size, so that a small limit cannot block the message forever.
+        // An empty queue accepts a message of any size, so that a small limit cannot block the message forever.
         if (allMessages <= maxMessages && (allBytes <= maxBytes || allBytes == size)) {
             return true;
         }
@@ -32,7 +32,7 @@ public final class SendQueueLimiter {
         return false;
     }
 
-    /** Releases the room that {@link #reserve} took for a message of {@code size} bytes. */
+    /** Releases the queue space that {@link #reserve} took for a message of {@code size} bytes. */
     public void release(int size) {
         bytes.addAndGet(-size);
         messages.decrementAndGet();

@@ -147,7 +147,7 @@ final class OutboxAndTimerBenchmark implements AutoCloseable {
         BlockingQueue<Long> late = new LinkedBlockingQueue<>();
         onArrival = dueMillis -> late.add(System.currentTimeMillis() - dueMillis);
         List<Long> millis = new ArrayList<>();
-        // The first round warms up.
+        // Measure twice and keep only the second result, because the first run warms up the JVM.
         for (int round = 0; round < 2; round++) {
             millis.clear();
             CompletableFuture.allOf(IntStream.range(0, count)

@@ -16,8 +16,8 @@ import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
 
 /**
- * A counter state machine for benchmarking effects. A command's first byte selects the effect, and the next eight bytes
- * are its argument.
+ * A counter state machine for benchmarking side effects (events, messages and timers). A command's first byte selects
+ * the effect, and the next eight bytes are its argument.
  */
 final class OutboxBenchmarkStateMachine implements ActiveStateMachine<byte[], Long> {
     static final byte PLAIN = 0;

@@ -92,7 +92,7 @@ final class BenchmarkHostMain implements StorageObserver {
      * Starts the hosts, and then runs the commands that arrive on standard input.
      *
      * @param arguments first the comma-separated numbers of the hosts to run, then the number of groups, and then the
-     *     cluster's ports and directories in the format of {@code Site.parse}
+     *     cluster's ports and directories in the format of {@code BenchmarkClusterConfig.parse}
      */
     public static void main(String[] arguments) throws InterruptedException {
         Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> BenchmarkProcessMain.fail(failure));

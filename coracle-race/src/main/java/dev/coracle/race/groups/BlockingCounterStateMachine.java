@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state machine of the {@code race groups} benchmark. It counts commands, and sleeps when it applies an empty one.
  */
-@SuppressWarnings("NullAway") // NullAway does not track nullable type arguments.
+@SuppressWarnings("NullAway") // Suppresses a false warning: the null checker does not track nullable type arguments.
 final class BlockingCounterStateMachine implements QueryableStateMachine<byte[], @Nullable Void> {
     static final GroupType<byte[], @Nullable Void, BlockingCounterStateMachine> TYPE =
             GroupType.of("counter", name -> new BlockingCounterStateMachine(), Codec.bytes(), Codec.nothing());

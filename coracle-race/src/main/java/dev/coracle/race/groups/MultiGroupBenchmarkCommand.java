@@ -19,7 +19,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** The command {@code race groups}. */
+/** The {@code race groups} command, which benchmarks hosts that run many Raft groups. */
 @Command(name = "groups", description = "Measures three durable hosts of many groups.")
 public final class MultiGroupBenchmarkCommand implements Callable<Integer> {
     /** The measurements that this command offers. */

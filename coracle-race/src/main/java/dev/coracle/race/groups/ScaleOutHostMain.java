@@ -35,7 +35,7 @@ final class ScaleOutHostMain implements StorageObserver {
     static final String SHARDS = "recent";
     static final int SHARD_COUNT = 96;
 
-    /** How many commands a shard keeps. */
+    /** The number of recent commands that each shard keeps in its state. */
     static final int KEPT_COMMANDS = 500;
 
     /**

@@ -26,7 +26,8 @@ public enum ServiceUnderTest {
      * Starts a server. Whenever a line arrives on standard input, this process collects garbage and prints its heap
      * usage in bytes.
      *
-     * @param arguments the name of the service, the server's number, and the arguments that encode a {@code Site}
+     * @param arguments the name of the service, the server's number, and the arguments that encode a
+     *     {@code BenchmarkClusterConfig}
      */
     public static void main(String[] arguments)
             throws IOException, InterruptedException, StartException, StorageException {

@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** The command {@code race store}. */
+/** The {@code race store} command, which benchmarks the key-value store and its locks. */
 @Command(
         name = "store",
         description = "Measures the store: three durable members in processes of their own, and connected clients.")
@@ -55,7 +55,7 @@ public final class StoreBenchmarkCommand implements Callable<Integer> {
     @Mixin
     private CommonBenchmarkOptions options;
 
-    /** Picocli sets the options. */
+    /** Creates the command. The command-line parser, picocli, fills in its options later. */
     StoreBenchmarkCommand() {}
 
     @Override

@@ -59,7 +59,7 @@ final class ScriptLog implements RaftLogger {
         }
     }
 
-    /** Tells whether the level is {@code NONE}. */
+    /** Returns whether all output is suppressed, which is the case at log level {@code NONE}. */
     boolean isSilent() {
         return level == null;
     }

@@ -353,7 +353,6 @@ final class ScriptedCluster {
         }
     }
 
-    /** Prints the state of all nodes. */
     void printStates() {
         for (ScriptNode node : nodes) {
             Status status = node.raft.status();

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <V> the type of the elements
  */
-@SuppressWarnings("NullAway") // NullAway ignores the nullable type argument.
+@SuppressWarnings("NullAway") // Suppresses a false warning: the null checker ignores the nullable type argument.
 public final class AppendOnlyList<V> implements Model<List<V>, AppendOnlyList.Input<V>, @Nullable List<V>> {
     /** An operation on a list. */
     public sealed interface Input<V> {}

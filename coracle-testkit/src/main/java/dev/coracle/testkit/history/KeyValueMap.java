@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param <K> the type of the keys, which must implement {@code equals} and {@code hashCode} by value
  * @param <V> the type of the values
  */
-@SuppressWarnings("NullAway") // NullAway does not track null through type arguments.
+// Suppresses a false warning: the null checker does not track null through type arguments.
+@SuppressWarnings("NullAway")
 public final class KeyValueMap<K, V> implements Model<@Nullable V, KeyValueMap.Input<K, V>, @Nullable Object> {
     private final Register<V> register = new Register<>();
 

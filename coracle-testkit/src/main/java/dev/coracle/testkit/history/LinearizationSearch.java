@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * still come before its return, and after those reads of the same replica that had returned when it was called.
  */
 final class LinearizationSearch<S extends @Nullable Object, I, O extends @Nullable Object> {
-    /** How a search ended. */
+    /** The possible outcomes of a search for a linearization. */
     enum Ending {
         ORDERED,
         IMPOSSIBLE,
@@ -111,7 +111,7 @@ final class LinearizationSearch<S extends @Nullable Object, I, O extends @Nullab
     /**
      * The search nodes to which the search has yet to try appending an unanswered operation. A node moves here from
      * {@link #waiting} once the answered operations have been tried. There is one queue for each
-     * {@code Configuration.rank}.
+     * {@code LinearizationSearchState.rank}.
      */
     private final List<ArrayDeque<LinearizationSearchState<S>>> waitingForOptional = new ArrayList<>();
 

@@ -50,8 +50,8 @@ final class LinearizationSearchState<S extends @Nullable Object> {
      */
     int fromRank;
     /**
-     * The number of times that {@code Search.follow} has expanded this search node, from 0 to 3. Each expansion tries a
-     * different category of operations as the next step of the linearization.
+     * The number of times that {@code LinearizationSearch.follow} has expanded this search node, from 0 to 3. Each
+     * expansion tries a different category of operations as the next step of the linearization.
      */
     int stage;
     /**

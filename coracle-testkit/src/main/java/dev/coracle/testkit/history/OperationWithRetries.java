@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * A client operation with all its attempts: the first call and any retries. Together, the attempts occupy one position
  * in a linearization. That position lies after the first call, and before the first successful return.
  *
- * <p>If any attempt was answered, the {@code Effect} is <em>required</em>: a linearization must include it. Otherwise
- * it is <em>optional</em>.
+ * <p>If any attempt was answered, the {@code OperationWithRetries} is <em>required</em>: a linearization must include
+ * it. Otherwise it is <em>optional</em>.
  */
 final class OperationWithRetries<I, O extends @Nullable Object> {
     static final Comparator<OperationWithRetries<?, ?>> BY_CALL = Comparator.<OperationWithRetries<?, ?>>comparingLong(
@@ -53,8 +53,8 @@ final class OperationWithRetries<I, O extends @Nullable Object> {
     }
 
     /**
-     * Groups each operation with its retries, and returns one {@code Effect} per group. The groups keep the order in
-     * which they first appear in {@code operations}.
+     * Groups each operation with its retries, and returns one {@code OperationWithRetries} per group. The groups keep
+     * the order in which they first appear in {@code operations}.
      */
     static <I, O extends @Nullable Object> List<OperationWithRetries<I, O>> of(List<Operation<I, O>> operations) {
         Map<Integer, List<Operation<I, O>>> attempts = new LinkedHashMap<>();

@@ -69,7 +69,7 @@ final class PersistentList<V> extends AbstractList<V> {
         return Arrays.asList(elements).iterator();
     }
 
-    @SuppressWarnings("NullAway") // The field "last" holds an element whenever the chain is not empty.
+    @SuppressWarnings("NullAway") // The field "last" holds an element whenever the list is not empty.
     private static <V> V element(PersistentList<V> chain) {
         return chain.last;
     }
@@ -91,7 +91,8 @@ final class PersistentList<V> extends AbstractList<V> {
         return true;
     }
 
-    @SuppressWarnings("ReferenceEquality") // Reaching the same object in both chains means that the rest is equal.
+    // Compares by identity: once both lists reach the same node, their remaining elements are equal.
+    @SuppressWarnings("ReferenceEquality")
     private boolean equalsChain(PersistentList<?> other) {
         PersistentList<?> left = this;
         PersistentList<?> right = other;

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <V> the type of the register's value
  */
-@SuppressWarnings("NullAway") // NullAway ignores the nullable type arguments.
+@SuppressWarnings("NullAway") // Suppresses a false warning: the null checker ignores the nullable type arguments.
 public final class Register<V> implements Model<@Nullable V, Register.Input<V>, @Nullable Object> {
     /** An operation on a register. */
     public sealed interface Input<V> {}

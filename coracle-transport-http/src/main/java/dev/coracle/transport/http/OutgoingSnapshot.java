@@ -87,7 +87,6 @@ final class OutgoingSnapshot {
         });
     }
 
-    /** Aborts the transfer. */
     void cancel(String reason) {
         if (sending != null) {
             sending.close();

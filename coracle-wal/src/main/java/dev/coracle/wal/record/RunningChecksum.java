@@ -13,7 +13,9 @@ public final class RunningChecksum {
     /** The Castagnoli polynomial, bits reversed: bit 31 is the coefficient of x^0. */
     private static final int POLYNOMIAL = 0x82f63b78;
 
-    /** The polynomial 1. */
+    /**
+     * The constant polynomial 1 in the bit-reversed representation of the CRC, where bit 31 is the coefficient of x^0.
+     */
     private static final int ONE = 0x80000000;
 
     /** The polynomial x^8. Appending a byte multiplies the earlier data by it. */

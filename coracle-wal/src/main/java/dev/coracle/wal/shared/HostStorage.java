@@ -31,7 +31,7 @@ public final class HostStorage implements AutoCloseable {
 
     /** The commit index and last index of a replica's log. */
     public record Extent(long commit, long lastIndex) {
-        /** The extent of a replica that has no records. */
+        /** The commit index and last index of an empty log. */
         public static final Extent EMPTY = new Extent(0, 0);
     }
 

@@ -31,7 +31,7 @@ final class JournalSnapshotCodec {
 
     private JournalSnapshotCodec() {}
 
-    /** Returns the snapshot metadata for a summary that covers the journal up to the given index. */
+    /** Returns the metadata for a snapshot that covers the shared journal up to the given index. */
     static SnapshotMetadata metadata(long index) {
         return new SnapshotMetadata(index, SharedJournal.TERM, ConfState.ofVoters(1L));
     }
@@ -57,7 +57,10 @@ final class JournalSnapshotCodec {
         }
     }
 
-    /** Loads a stored summary's groups into {@code groups}. Does nothing if the summary is the empty snapshot. */
+    /**
+     * Loads the groups' logs from a stored snapshot of the shared journal into {@code groups}. Does nothing for the
+     * empty snapshot.
+     */
     static void load(SnapshotStore summaries, long walGroup, SnapshotMetadata summary, Map<Long, GroupLog> groups)
             throws IOException, StorageException {
         if (summary.index() > 0) {

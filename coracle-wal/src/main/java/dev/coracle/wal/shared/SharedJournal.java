@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  * {@link #hasFailed}, {@link #requireUsable} and {@link #abort}.
  */
 final class SharedJournal {
-    /** The term of all entries of the journal. */
+    /**
+     * The fixed term of the journal's own entries. It is unrelated to the terms of the Raft groups that share the
+     * journal.
+     */
     static final long TERM = 1;
 
     /**

@@ -33,8 +33,9 @@ final class ConnectionMemoryTracker extends Http2FrameListenerDecorator {
     private static final int MAX_STREAMS_WITHOUT_CALL = 1024;
 
     /**
-     * Passes an HTTP/2 stream's {@code Intake} to the gRPC call that is created for the stream. A thread-local works
-     * because the server uses a direct executor, so gRPC starts the call on the thread that reads the stream's headers.
+     * Passes an HTTP/2 stream's {@code CallMemoryTracker} to the gRPC call that is created for the stream. A
+     * thread-local works because the server uses a direct executor, so gRPC starts the call on the thread that reads
+     * the stream's headers.
      */
     private static final ThreadLocal<CallMemoryTracker> OPENING = new ThreadLocal<>();
 
@@ -53,7 +54,7 @@ final class ConnectionMemoryTracker extends Http2FrameListenerDecorator {
         key = handler.connection().newKey();
     }
 
-    /** Returns the {@code Intake} (the request memory tracker) of the gRPC call that is starting on this thread. */
+    /** Returns the tracker of request memory for the gRPC call that is starting on this thread. */
     static CallMemoryTracker opening() {
         return Objects.requireNonNull(OPENING.get(), "a call has begun outside of its headers");
     }

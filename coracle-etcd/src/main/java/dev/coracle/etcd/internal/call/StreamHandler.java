@@ -15,6 +15,6 @@ public interface StreamHandler {
     /** Called when the client has read the earlier responses, or memory has become available for a waiting response. */
     void onReady();
 
-    /** Called about once a second. */
+    /** Called about once a second, so that the handler can do periodic work for its stream. */
     default void onTick() {}
 }

@@ -177,7 +177,7 @@ public final class JsonApiGateway {
             return false;
         }
         long nanos = Objects.requireNonNull(TIMEOUT_UNITS.get(parts.group(2))).toNanos(Long.parseLong(parts.group(1)));
-        // In etcd, 0 means no limit.
+        // Set a deadline only for a positive timeout, because etcd treats 0 as no limit.
         if (nanos > 0) {
             exchange.endAfter(nanos);
         }

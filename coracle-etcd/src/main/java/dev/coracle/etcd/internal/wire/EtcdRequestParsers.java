@@ -8,16 +8,19 @@ import org.jspecify.annotations.Nullable;
 
 /** Parsers for the protobuf requests of etcd's API. The key-value requests are parsed by {@link KvRequest} instead. */
 public final class EtcdRequestParsers {
-    /** A {@code LeaseGrantRequest}. */
+    /** The fields of etcd's {@code LeaseGrantRequest}, which creates a lease. */
     public record Grant(long id, long ttlSeconds) {}
 
-    /** A {@code LockRequest} or a {@code CampaignRequest}. */
+    /** A request to wait for a lock or for an election: etcd's {@code LockRequest} or {@code CampaignRequest}. */
     public record QueueRequest(ByteString name, long lease, ByteString value) {}
 
     /** A {@code LeaderKey}, which identifies a candidate's position in an election. */
     public record LeaderKey(ByteString name, ByteString key, long createRevision, long lease) {}
 
-    /** A {@code ProclaimRequest} or a {@code ResignRequest}. */
+    /**
+     * A request of an election's leader to update its value or to resign: etcd's {@code ProclaimRequest} or
+     * {@code ResignRequest}.
+     */
     public record Proclamation(@Nullable LeaderKey leader, ByteString value) {}
 
     private static final ByteString LOWEST_KEY = ByteString.copyFrom(new byte[1]);

@@ -51,7 +51,7 @@ public final class EtcdResponseFactory {
         }));
     }
 
-    /** The response to a grant or a renewal. */
+    /** Returns the body of the response to a request that grants or renews a lease. */
     public static ResponseBodyWriter lease(long id, long ttlSeconds) {
         return out -> {
             out.int64(2, id);

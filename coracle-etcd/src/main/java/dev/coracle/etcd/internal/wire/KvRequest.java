@@ -82,7 +82,8 @@ public record KvRequest(Op.Txn txn, boolean serializable) {
         return new KvRequest(txn, hasOperations && ALL_SERIALIZABLE.decode(bytes));
     }
 
-    @SuppressWarnings("ReferenceEquality") // A real read may equal NO_OPERATION, so compare with ==.
+    // Compares by identity, because NO_OPERATION is a sentinel object that a real read operation may equal.
+    @SuppressWarnings("ReferenceEquality")
     private static boolean lacksOperation(Op op) {
         return op instanceof Op.Txn txn
                 ? Stream.concat(txn.success().stream(), txn.failure().stream()).anyMatch(KvRequest::lacksOperation)

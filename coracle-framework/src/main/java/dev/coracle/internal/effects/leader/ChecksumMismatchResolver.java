@@ -30,7 +30,7 @@ import java.util.function.Supplier;
  * effects match, this member accepts its own effects as correct, because otherwise no member would ever carry out
  * effects again.
  *
- * <p>Decisions are made on the applier thread. The accessors are thread-safe.
+ * <p>Decisions are made on the state machine's thread. The accessors are thread-safe.
  */
 public final class ChecksumMismatchResolver {
     /**
@@ -159,8 +159,9 @@ public final class ChecksumMismatchResolver {
     }
 
     /**
-     * Schedules the next round of asking the voters whether their effects match the digests in the log. Before asking,
-     * this member applies all committed entries, so that it knows the current voters and the latest digest.
+     * Schedules the next poll of the voters. The poll asks whether the events, messages and timers that their commands
+     * produced match the checksums in the log. Before asking, this member applies all committed entries, so that it
+     * knows the current voters and the latest checksum.
      */
     private void pollLater(Mismatch mismatch, long delayNanos) {
         MemberClockAndTimeouts timing = proposals.timing();

@@ -39,7 +39,7 @@ public final class ClockSkewMonitor {
      */
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** One round of requests for the members' times. */
+    /** One round of requests that ask the other members for their wall-clock times. */
     private static final class Round {
         final EntryTimestampClock.Basis basis;
         final Map<Long, ClockSkewMeasurement.Answer> answers = new TreeMap<>();
@@ -124,7 +124,10 @@ public final class ClockSkewMonitor {
         return Math.abs(aheadMillis) / 1000 + " s " + (aheadMillis > 0 ? "ahead of" : "behind");
     }
 
-    /** Starts a round of comparisons, unless one is in progress or there is no leader. */
+    /**
+     * Starts to compare this member's wall clock with its peers' clocks, unless a comparison is in progress or there is
+     * no leader.
+     */
     public void begin() {
         EntryTimestampClock.Basis basis = clock.basis();
         if (basis.lead().leader() == RawNode.NONE || (latest != null && !latest.decided && clock.holds(latest.basis))) {

@@ -38,8 +38,8 @@ public final class GroupDeletionFence {
     }
 
     /**
-     * Returns whether the fence is in its second stage, in which it blocks timers and incoming messages in addition to
-     * commands.
+     * Returns whether the group, which is about to be deleted, blocks its timers and incoming messages in addition to
+     * new commands.
      */
     boolean isComplete() {
         Local now = current();

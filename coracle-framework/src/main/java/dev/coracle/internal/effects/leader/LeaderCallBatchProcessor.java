@@ -93,7 +93,7 @@ public final class LeaderCallBatchProcessor<C, R extends @Nullable Object>
     /**
      * Whether the state machine was not allowed to do all of its work in its last batch. This happens if the group is
      * at a memory limit, is being deleted, or is handing over its leadership. It also happens if the group is a
-     * restored copy whose effects an operator has not enabled yet.
+     * restored copy whose side effects (events, messages and timers) an operator has not enabled yet.
      */
     private volatile boolean restricted;
 

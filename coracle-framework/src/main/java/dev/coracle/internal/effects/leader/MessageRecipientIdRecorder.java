@@ -40,8 +40,8 @@ public final class MessageRecipientIdRecorder {
     private final long ownCluster;
 
     /**
-     * The number of group deletions in the catalogue when {@code sweep} last found all recipient records up to date.
-     * This field and {@link #sweeping} are used only on the worker thread.
+     * The number of group deletions in the cluster's catalogue of groups when {@code sweep} last found all recipient
+     * records up to date. This field and {@link #sweeping} are used only on the worker thread.
      */
     private long swept = -1;
 
@@ -210,8 +210,8 @@ public final class MessageRecipientIdRecorder {
     }
 
     /**
-     * Returns the log entry that updates this group's record of a recipient to match the catalogue. Returns null if the
-     * record is already correct, or if the given catalogue is too stale to decide.
+     * Returns the log entry that updates this group's record of a recipient to match the cluster's catalogue of groups.
+     * Returns null if the record is already correct, or if the given catalogue is too stale to decide.
      */
     private @Nullable OutboxAndTimerLogEntry correction(String name, GroupCatalogueState catalogue) {
         RecipientNameBinding binding = state.bindingOf(name);

@@ -84,8 +84,8 @@ final class OutboxAndTimerEnablementProposer {
 
     /**
      * Returns the next entry to propose. For a group that was restored under a new name, the entry that suspends its
-     * effects comes before the entry that assigns its new ID. This order is required because the group can be
-     * recognized as a restored copy only while it still has the old ID.
+     * side effects (events, messages and timers) comes before the entry that assigns its new ID. This order is required
+     * because the group can be recognized as a restored copy only while it still has the old ID.
      */
     private OutboxAndTimerLogEntry nextEntry() {
         EventSourceIdentity origin = state.origin();

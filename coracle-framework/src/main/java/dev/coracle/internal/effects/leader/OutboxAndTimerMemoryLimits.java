@@ -203,8 +203,8 @@ public final class OutboxAndTimerMemoryLimits implements AutoCloseable {
     }
 
     /**
-     * Charges this group's current memory usage to the budget that all groups on the host share. Called on the applier
-     * thread whenever the group's events, messages, timers or idempotency keys have changed.
+     * Charges this group's current memory usage to the budget that all groups on the host share. Called on the state
+     * machine's thread whenever the group's events, messages, timers or idempotency keys have changed.
      */
     public synchronized void account() {
         backlog.account(0);

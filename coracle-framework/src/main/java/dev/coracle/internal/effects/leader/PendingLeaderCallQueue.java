@@ -50,7 +50,7 @@ final class PendingLeaderCallQueue<R extends @Nullable Object> {
     private final OutboxAndTimerThread worker;
     private final long maxBytes;
 
-    // Guarded by this.
+    // The following fields are guarded by this object's lock.
     private final Deque<Waiting<R>> waiting = new ArrayDeque<>();
     private List<Answered<R>> answered = new ArrayList<>();
     private @Nullable Waiting<R> running;
@@ -124,7 +124,7 @@ final class PendingLeaderCallQueue<R extends @Nullable Object> {
         refuse(call, failure);
     }
 
-    /** Fails a call if it is still running. */
+    /** Fails the given call if it is the one that is currently being executed, and does nothing otherwise. */
     void refuse(Waiting<R> call, Failure failure) {
         synchronized (this) {
             if (!call.equals(running)) {

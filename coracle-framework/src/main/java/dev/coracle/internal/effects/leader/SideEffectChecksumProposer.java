@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SideEffectChecksumProposer {
     /**
-     * How long to collect commands that produced no effects before logging one digest for all of them. The delay is
-     * harmless, because no event, message or timer is waiting for that digest.
+     * How long to collect commands that produced no events, messages or timers before logging one checksum for all of
+     * them. The delay is harmless, because no delivery is waiting for that checksum.
      */
     private static final long COLLECT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 
 /**
  * Finds out how many of a group's voters have a responsive state machine. Raft itself cannot tell, because a member
- * whose state machine hangs still votes and stores entries. Used only on the applier thread.
+ * whose state machine hangs still votes and stores entries. Used only on the state machine's thread.
  */
 public final class StateMachineLivenessProbe {
     private static final Duration VALIDITY = Duration.ofSeconds(5);

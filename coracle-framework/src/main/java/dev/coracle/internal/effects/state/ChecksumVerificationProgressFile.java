@@ -3,7 +3,7 @@ package dev.coracle.internal.effects.state;
 /**
  * Stores the range of log entries for which a member's effects (events, messages and timers) have been verified against
  * the checksums in the log. The range survives a restart, although the most recent updates may be lost. Used only by
- * the applier thread.
+ * the state machine's thread.
  */
 public interface ChecksumVerificationProgressFile {
     /** An implementation that discards all writes, and always returns the empty range. */

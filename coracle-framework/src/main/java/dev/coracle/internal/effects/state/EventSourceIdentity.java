@@ -46,8 +46,8 @@ public record EventSourceIdentity(long identity, String group, boolean active, l
 
     /**
      * Returns whether the group with the given name and cluster ID is a copy that was restored under another name, and
-     * that an operator has not released yet. This includes a copy that has not yet logged that its effects are
-     * suspended.
+     * that an operator has not released yet. This includes a copy that has not yet logged that its side effects
+     * (events, messages and timers) are suspended.
      */
     public boolean isUnreleasedCopy(String name, long cluster) {
         return isHeldCopy() || (active && !hasBegunAs(name) && publishingCluster != cluster);

@@ -17,8 +17,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies a command at most once per idempotency key, and stores its outcome until the key expires. Applier thread
- * only.
+ * Applies a command at most once per idempotency key, and stores its outcome until the key expires. Used only on the
+ * state machine's thread.
  */
 final class IdempotentCommandApplier<R extends @Nullable Object> {
     /** The maximum number of expired keys that one keyed command removes, so that no entry takes long to apply. */

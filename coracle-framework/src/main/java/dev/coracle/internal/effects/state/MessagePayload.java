@@ -17,7 +17,8 @@ import java.nio.charset.StandardCharsets;
  *     its sender, because a group of any type accepts such a message
  * @param body the encoded command, or the content of a returned message; must not be modified
  */
-@SuppressWarnings("ArrayRecordComponent") // The array's identity equality is harmless: equals() is unused.
+// An array component is harmless in this record, because equals() is never called.
+@SuppressWarnings("ArrayRecordComponent")
 public record MessagePayload(long keyHash, int version, String type, byte[] body) {
     /**
      * The maximum overhead that a log entry adds to a message's command, for names, IDs and the reason for a refusal.

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 public record OutboxAddress(Kind kind, String name) implements Comparable<OutboxAddress> {
     /** The kind of outbox. The order of the constants is part of the log and snapshot formats. */
     public enum Kind {
-        /** The events of a topic. */
+        /** A destination that is a topic, to which events are published. */
         TOPIC,
         /** An outbox for the messages to one recipient group. */
         GROUP,
@@ -20,7 +20,8 @@ public record OutboxAddress(Kind kind, String name) implements Comparable<Outbox
             return number < values().length ? values()[number] : null;
         }
 
-        @SuppressWarnings("EnumOrdinal") // The log and snapshots store the ordinal.
+        // The ordinal is stored in the log and in snapshots, so the constants must keep their order.
+        @SuppressWarnings("EnumOrdinal")
         int number() {
             return ordinal();
         }

@@ -38,7 +38,7 @@ public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
     private final UnaryOperator<String> names;
     private final SideEffectDivergenceDetector detector;
 
-    /** The state machine, if its commands have effects; otherwise null. */
+    /** The application's state machine if it can emit events, send messages and schedule timers; otherwise null. */
     private final @Nullable ActiveStateMachine<C, R> active;
 
     /**

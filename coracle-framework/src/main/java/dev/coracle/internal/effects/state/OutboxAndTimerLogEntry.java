@@ -13,8 +13,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The data of a log entry about effects. It is encoded as the kind {@link EntryEnvelope#EFFECTS}, a type number, and the
- * type's fields.
+ * The data of a log entry about side effects (events, messages and timers). It is encoded as the kind
+ * {@link EntryEnvelope#EFFECTS}, a type number, and the type's fields.
  */
 public sealed interface OutboxAndTimerLogEntry {
     byte[] encode();
@@ -41,7 +41,8 @@ public sealed interface OutboxAndTimerLogEntry {
      *
      * @param expiryMillis the key's expiry time, which the leader sets; 0 in a request
      */
-    @SuppressWarnings("ArrayRecordComponent") // Safe: equals() is never called on these records.
+    // Array components are harmless in this record, because equals() is never called.
+    @SuppressWarnings("ArrayRecordComponent")
     record Keyed(long expiryMillis, byte[] key, byte[] command) implements OutboxAndTimerLogEntry {
         private static final int TYPE = 2;
         private static final int EXPIRY_OFFSET = 2;
@@ -122,7 +123,8 @@ public sealed interface OutboxAndTimerLogEntry {
      * @param predecessor the sender's previous message; null if this message may follow any earlier one
      * @param refusal the reason why this group's leader has refused the message; empty if the message was accepted
      */
-    @SuppressWarnings("ArrayRecordComponent") // Safe: equals() is never called on these records.
+    // Array components are harmless in this record, because equals() is never called.
+    @SuppressWarnings("ArrayRecordComponent")
     record Receive(
             long mark,
             long sender,

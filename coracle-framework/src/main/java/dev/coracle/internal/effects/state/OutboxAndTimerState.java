@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The replicated state of a group's effects: its pending events, messages and timers, and its idempotency keys. Only
- * {@link OutboxAndTimerEntryApplier} modifies it, on the applier thread and under this object's lock. That lock is never held
- * while application code runs. The public methods may be called from any thread.
+ * {@link OutboxAndTimerEntryApplier} modifies it, on the state machine's thread and under this object's lock. That lock
+ * is never held while application code runs. The public methods may be called from any thread.
  */
 public final class OutboxAndTimerState {
     /** The error message with which a group refuses commands while it is being deleted. */
@@ -54,7 +54,10 @@ public final class OutboxAndTimerState {
 
     private static final int MAX_DESCRIBED = 5;
 
-    /** The estimated heap usage of the backlog, the timers and the idempotency keys, in bytes. */
+    /**
+     * The estimated heap usage, in bytes, of the undelivered events and messages, of the timers and of the idempotency
+     * keys.
+     */
     public record Sizes(long backlog, long timers, long keys) {
         public static final Sizes NONE = new Sizes(0, 0, 0);
     }
@@ -127,8 +130,8 @@ public final class OutboxAndTimerState {
     volatile EventSourceIdentity origin = EventSourceIdentity.NONE;
 
     /**
-     * Whether the group has used effects or idempotency keys. Until then, its snapshots keep the format of earlier
-     * releases.
+     * Whether the group has used side effects (events, messages and timers) or idempotency keys. Until then, its
+     * snapshots keep the format of earlier releases.
      */
     volatile boolean used;
 
@@ -139,16 +142,16 @@ public final class OutboxAndTimerState {
     Runnable onUnrecorded = () -> {};
 
     /**
-     * Sets the listener that is called on the applier thread after each change, with the number of bytes added. Must be
-     * called before the applier runs.
+     * Sets the listener that is called on the state machine's thread after each change, with the number of bytes added.
+     * Must be called before the state machine's thread starts.
      */
     public void onChange(LongConsumer listener) {
         onChange = listener;
     }
 
     /**
-     * Sets the listener that is called on the applier thread when there are new effects whose digest (checksum) must be
-     * written to the log; see {@link #nextDigest}. Must be called before the applier runs.
+     * Sets the listener that is called on the state machine's thread when there are new effects whose digest (checksum)
+     * must be written to the log; see {@link #nextDigest}. Must be called before the state machine's thread starts.
      */
     public void onUnrecorded(Runnable listener) {
         onUnrecorded = listener;
@@ -184,7 +187,10 @@ public final class OutboxAndTimerState {
         return used;
     }
 
-    /** Returns whether the group logs digests of its effects, which it does from format level 8 on. */
+    /**
+     * Returns whether the group logs checksums of the events, messages and timers that its commands produce. It does so
+     * from format version 8 on.
+     */
     public boolean isRecording() {
         return digests.isOn();
     }
@@ -440,7 +446,10 @@ public final class OutboxAndTimerState {
         return marks.lastIndexBefore(mark);
     }
 
-    /** Captures the state for a snapshot by copying references to the immutable effects. Applier thread only. */
+    /**
+     * Captures the state for a snapshot by copying references to the immutable side effects (events, messages and
+     * timers). Used only on the state machine's thread.
+     */
     StateMachine.PinnedState pin() {
         EventSourceIdentity pinnedOrigin = origin;
         long mark = marks.current();

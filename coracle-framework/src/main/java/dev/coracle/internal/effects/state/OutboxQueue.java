@@ -80,7 +80,7 @@ final class OutboxQueue {
         return low;
     }
 
-    /** Removes the items up to and including an id. */
+    /** Removes the delivered events or messages from this queue, up to and including the one with the given ID. */
     void acknowledge(EffectId id) {
         for (int left = placeAfter(id); left > 0; left--) {
             acknowledged = get(0).id();

@@ -38,8 +38,9 @@ final class SideEffectChecksumBuffer {
     private volatile long recorded;
 
     /**
-     * The index of the last fully applied log entry that could have produced effects, whether or not it did. An entry
-     * without effects counts because members must also agree that it produced none.
+     * The index of the last fully applied log entry that could have produced side effects (events, messages and
+     * timers), whether or not it did. An entry without effects counts because members must also agree that it produced
+     * none.
      */
     private volatile long last;
 
@@ -138,7 +139,10 @@ final class SideEffectChecksumBuffer {
         return isOn() && entry.after() == recorded;
     }
 
-    /** Returns whether this member's effects match the given digest entry. */
+    /**
+     * Returns whether the events, messages and timers that this member has produced match the checksum in the given log
+     * entry.
+     */
     boolean agreesWith(OutboxAndTimerLogEntry.Digest entry) {
         return sumTo(entry.last()) == entry.digest();
     }

@@ -20,12 +20,13 @@ import org.jspecify.annotations.Nullable;
  * effects are added to the group's state, and to the group's running checksum (digest) of effects.
  *
  * <p>From version 9 of the data format on, the effects are first put in a {@linkplain #normalize canonical order}. That
- * order and the numbering of the effects are part of the log format. Used only by the applier thread.
+ * order and the numbering of the effects are part of the log format. Used only by the state machine's thread.
  */
 final class SideEffectCollector<C> implements Effects<C> {
     /**
      * The kind of a call on {@link Effects}. Each kind has a {@code code}, which represents it in the checksum of the
-     * effects. It also has a {@code counter}, which selects the sequence from which its calls are numbered.
+     * side effects (events, messages and timers). It also has a {@code counter}, which selects the sequence from which
+     * its calls are numbered.
      */
     private enum Kind {
         EVENT('e', 0),
@@ -55,7 +56,8 @@ final class SideEffectCollector<C> implements Effects<C> {
      * @param name the topic, recipient or timer
      * @param number the key hash of a message, or the due time of a timer; otherwise 0
      */
-    @SuppressWarnings("ArrayRecordComponent") // Call instances are never compared with equals().
+    // An array component is harmless in this record, because equals() is never called.
+    @SuppressWarnings("ArrayRecordComponent")
     private record Call(Kind kind, String name, long number, byte[] payload) {}
 
     private static final byte[] NO_PAYLOAD = {};
@@ -212,8 +214,8 @@ final class SideEffectCollector<C> implements Effects<C> {
 
     void close() {
         calls = null;
-        // Record a checksum even for a command that has no effects. If a changed application later replays this command
-        // and does produce effects, the checksums then differ.
+        // Record a checksum even for a command that has no side effects (events, messages and timers). If a changed
+        // application later replays this command and does produce effects, the checksums then differ.
         if (areActive()) {
             state.digests.add(0);
         }

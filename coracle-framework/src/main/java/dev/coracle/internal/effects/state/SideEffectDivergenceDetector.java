@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * <p>If the member's effects matched the same digest before a restart, then its application has changed, and the member
  * refuses to start. In all other cases the member keeps running, and records a {@link Mismatch}.
  *
- * <p>Only the accessors may be called from outside the applier thread.
+ * <p>Only the accessors may be called from outside the state machine's thread.
  */
 public final class SideEffectDivergenceDetector {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
@@ -40,14 +40,14 @@ public final class SideEffectDivergenceDetector {
     private final ChecksumVerificationProgressFile store;
 
     /**
-     * The range of log entries for which this member's effects have matched the digests in the log. Null until the
-     * group starts to log digests.
+     * The range of log entries for which this member has produced events, messages and timers that match the checksums
+     * in the log. Null until the group starts to log such checksums.
      */
     private volatile ChecksumVerificationProgressFile.@Nullable Range agreed;
 
     /**
-     * Whether a range of matched digests was stored when this member started. An operator can delete the stored range
-     * to make the member accept effects that differ from the log.
+     * Whether this member found a stored range of already verified log entries at startup. An operator can delete that
+     * range to make the member accept events, messages and timers that do not match the checksums in the log.
      */
     private boolean hadRange;
 
@@ -64,16 +64,16 @@ public final class SideEffectDivergenceDetector {
     }
 
     /**
-     * Sets the listener that runs when this member's effects start to differ from the digests in the log. This method
-     * must be called before the applier thread starts.
+     * Sets the listener that runs when this member's side effects (events, messages and timers) start to differ from
+     * the digests in the log. This method must be called before the state machine's thread starts.
      */
     public void onMismatch(Runnable listener) {
         onMismatch = listener;
     }
 
     /**
-     * Loads from disk the range of log entries whose effects this member has already verified. Called when the group
-     * starts to write checksums of effects to its log.
+     * Loads from disk the range of log entries whose side effects (events, messages and timers) this member has already
+     * verified. Called when the group starts to write checksums of effects to its log.
      */
     void start() {
         if (agreed == null) {
@@ -83,8 +83,8 @@ public final class SideEffectDivergenceDetector {
     }
 
     /**
-     * Handles a restored snapshot. The snapshot has replaced this member's pending effects, so any earlier mismatch
-     * with the log is cleared.
+     * Handles a restored snapshot. The snapshot has replaced this member's pending side effects (events, messages and
+     * timers), so any earlier mismatch with the log is cleared.
      */
     void onRestore() {
         start();
@@ -110,9 +110,9 @@ public final class SideEffectDivergenceDetector {
     }
 
     private void onDifference(OutboxAndTimerLogEntry.Digest digest, long index) {
-        // If this member matched the digest before its restart, its application has changed, so refuse to start. Allow
-        // a rollback, though: an application that is older than the one that wrote the digest may produce different
-        // effects.
+        // If this member's side effects matched this checksum before its restart, its application has changed, so
+        // refuse to start. Allow a rollback, though: an application that is older than the one that wrote the checksum
+        // may produce different side effects.
         if (agreed().covers(digest) && ownVersion >= digest.applicationVersion()) {
             throw new OutboxAndTimerStateHandler.MismatchException(describe(digest)
                     + "It would repeat, lose or undo events, messages or timers. If a rule has changed, start the previous application"

@@ -40,7 +40,7 @@ public record GroupAdminOperations(
             long seed) {
         long host = root.id();
         GroupLeaderTaskSender leaders = new GroupLeaderTaskSender(editor, replicas::routeTo);
-        // No locking is needed: all users of this generator run on the root group's worker.
+        // No locking is needed: all users of this generator run on the root group's worker thread.
         SplittableRandom random = new SplittableRandom(seed);
         SurvivingReplicaVerifier survivors = new SurvivingReplicaVerifier(host, editor, replicas, files, diskWorker);
         return new GroupAdminOperations(

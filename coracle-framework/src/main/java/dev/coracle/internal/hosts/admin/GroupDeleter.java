@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Deletes groups from the catalogue. Each host then stops and drops its replicas when it sees the change. */
+/** Deletes groups from the cluster's metadata. Each host then stops and drops its replicas when it sees the change. */
 public final class GroupDeleter {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 

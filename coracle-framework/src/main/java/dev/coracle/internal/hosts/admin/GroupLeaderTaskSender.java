@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends tasks from this host to the leaders of many groups, with limited concurrency. Used only on the root group's
- * worker.
+ * worker thread.
  */
 record GroupLeaderTaskSender(
         GroupCatalogueUpdater editor, Function<GroupMetadata, @Nullable LeaderRequestRouter> routes) {

@@ -25,7 +25,7 @@ import java.util.function.Consumer;
  * Lets groups that are about to be deleted finish their pending events, messages and timers. In the first phase, the
  * groups refuse client commands, but due timers still fire and shards still receive each other's messages. In the
  * second phase, the groups refuse all input. Whatever is still pending after that is lost in the deletion. An instance
- * is used once, on the root group's worker.
+ * is used once, on the root group's worker thread.
  */
 final class GroupOutboxDrainer {
     private static final long MAX_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);

@@ -36,7 +36,7 @@ public final class MessageGapMonitor {
      */
     private final boolean allRestored;
 
-    // The following fields are used only on the root group's worker.
+    // The following fields are used only on the root group's worker thread.
     private @Nullable GroupCatalogueState followed;
     private int searchesLeft;
     private int pause;
@@ -74,8 +74,8 @@ public final class MessageGapMonitor {
     }
 
     /**
-     * Creates a search for message gaps between the groups in the given catalogue state. A gap is a disagreement
-     * between a sender and a recipient about which messages have been delivered.
+     * Creates a search for message gaps between the groups in the given state of the group catalogue. A gap is a
+     * disagreement between a sender and a recipient about which messages have been delivered.
      *
      * @param ofAll whether to also check groups that were never restored. A change to the application's code can cause
      *     a gap between such groups too.
@@ -87,7 +87,7 @@ public final class MessageGapMonitor {
 
     /**
      * Schedules searches for message gaps if a group has just been restored. Called on the root group's worker with
-     * each catalogue state.
+     * each state of the group catalogue.
      */
     public void onState(GroupCatalogueState state) {
         GroupCatalogueState before = Objects.requireNonNullElse(followed, GroupCatalogueState.EMPTY);

@@ -25,9 +25,9 @@ final class NewGroupPreconditions {
     }
 
     /**
-     * Checks that a new group does not conflict with a group of the same name in the catalogue or in any host's
-     * declarations. The type and the number of shards must be equal. Declarations matter because a host stops if an
-     * existing group contradicts one of its declarations.
+     * Checks that a new group does not conflict with a group of the same name in the cluster's catalogue of groups or
+     * in any host's declarations. The type and the number of shards must be equal. Declarations matter because a host
+     * stops if an existing group contradicts one of its declarations.
      */
     static void requireAgreement(GroupDeclaration wanted, GroupCatalogueState state, HostZonesAndCapacities answers) {
         String conflict = state.conflict(wanted);

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 
 /**
  * Finds the messages of a group or shard set that recipients have refused but not yet returned. An instance is used
- * once, on the root group's worker.
+ * once, on the root group's worker thread.
  */
 final class RejectedMessageFinder {
     private final GroupLeaderTaskSender leaders;

@@ -46,7 +46,7 @@ public final class RestoredLogReceiver {
     /** How long a received chunk of a restored log may wait for the shared log to free space. */
     private static final long ROOM_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** A restored log that is being written, or is waiting to be listed in the catalogue. */
+    /** A restored log that is being written, or is waiting to be listed in the cluster's catalogue of groups. */
     private static final class Stage {
         final LogStore log;
         final ChecksummedLogRangeFinder agreed = new ChecksummedLogRangeFinder();
@@ -202,7 +202,10 @@ public final class RestoredLogReceiver {
         }
     }
 
-    /** Ends the restore of one log, and deletes its files unless the catalogue lists a replica with its key. */
+    /**
+     * Ends the restore of one log, and deletes its files unless the cluster's catalogue of groups lists a replica with
+     * its key.
+     */
     private void end(long key) {
         Stage stage = stages.remove(key);
         if (stage != null && !isListed(key)) {

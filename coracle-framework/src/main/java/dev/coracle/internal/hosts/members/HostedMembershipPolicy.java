@@ -33,8 +33,8 @@ public record HostedMembershipPolicy(GroupCatalogue catalogue, String group, lon
 
     /**
      * Returns the reason for refusing to add or promote a member, or null if the request is allowed. Adding a member is
-     * always refused. A promotion is allowed only if the catalogue lists the member and is not removing it. Otherwise a
-     * voter that was demoted in order to be removed could be promoted again.
+     * always refused. A promotion is allowed only if the cluster's catalogue of groups lists the member and is not
+     * removing it. Otherwise a voter that was demoted in order to be removed could be promoted again.
      */
     @Override
     public @Nullable String additionRefusal(long id, String address, Membership members) {
@@ -51,8 +51,8 @@ public record HostedMembershipPolicy(GroupCatalogue catalogue, String group, lon
     }
 
     /**
-     * Returns whether a group's entry in the catalogue lists all of the group's current voters. If not, the entry is
-     * outdated, and may list replicas that have already been replaced.
+     * Returns whether a group's entry in the cluster's catalogue of groups lists all of the group's current voters. If
+     * not, the entry is outdated, and may list replicas that have already been replaced.
      */
     private static boolean listsAll(GroupMetadata row, List<Long> voters) {
         return row.replicas().stream().map(ReplicaMetadata::memberId).toList().containsAll(voters);

@@ -121,7 +121,8 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
 
     /**
      * Receives the group's current record in the catalogue. If the record has changed, schedules a check of whether the
-     * group's members still match it. Called on the root group's worker thread for each new catalogue state.
+     * group's members still match it. Called on the root group's worker thread for each new state of the group
+     * catalogue.
      */
     public void onRow(GroupMetadata current) {
         if (!current.equals(row)) {

@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The membership changes that a group's leader must make so that the group's members match its record in the catalogue.
- * The record may be stale, so members that it does not list are left alone.
+ * The membership changes that a group's leader must make so that the group's members match its record in the cluster's
+ * catalogue of groups. The record may be stale, so members that it does not list are left alone.
  *
  * @param additions the IDs of listed members that the group has never had. Even a replica that is listed as leaving is
  *     first added and then removed. The group remembers the removal, so a later leader with a stale record cannot add

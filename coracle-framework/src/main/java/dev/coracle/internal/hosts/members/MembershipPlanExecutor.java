@@ -75,8 +75,8 @@ final class MembershipPlanExecutor {
     }
 
     /**
-     * Starts the next membership change if one is needed. Called whenever the group's catalogue record, its members or
-     * its leader may have changed.
+     * Starts the next membership change if one is needed. Called whenever the group's metadata, its members or its
+     * leader may have changed.
      */
     void check(LeaderTaskContext local) {
         if (busy) {

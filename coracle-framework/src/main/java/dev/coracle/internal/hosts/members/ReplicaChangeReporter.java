@@ -21,17 +21,17 @@ import java.util.TreeSet;
 import java.util.function.Function;
 
 /**
- * Reports removed replicas, completed moves, and stopped replicas of deleted groups to the catalogue. It batches the
- * reports of all groups, with one command in flight at a time.
+ * Reports removed replicas, completed moves, and stopped replicas of deleted groups to the cluster's catalogue of
+ * groups. It batches the reports of all groups, with one command in flight at a time.
  */
 public final class ReplicaChangeReporter {
     private final LeaderRequestRouter root;
     private final World.Worker worker;
     private final MemberClockAndTimeouts timing;
 
-    // The next three sets hold the reports that the catalogue has not committed yet, and are used only on the worker
-    // thread. "keys" has the removed replicas of groups that run on every voting host. "reports" has the removals and
-    // moves of all other groups.
+    // The next three sets hold the reports that the cluster's catalogue of groups has not committed yet, and are used
+    // only on the worker thread. "keys" has the removed replicas of groups that run on every voting host. "reports" has
+    // the removals and moves of all other groups.
     private final Set<Long> keys = new TreeSet<>();
     private final Set<Settle.Report> reports = new LinkedHashSet<>();
     private final Set<Dropped.Stop> drops = new LinkedHashSet<>();
@@ -45,9 +45,9 @@ public final class ReplicaChangeReporter {
     }
 
     /**
-     * Tells the catalogue which membership changes of a group are complete according to {@code plan}. These can be
-     * removals of replicas, and the move of a replica to another host. Retries until the report is committed.
-     * Thread-safe.
+     * Tells the cluster's catalogue of groups which membership changes of a group are complete according to
+     * {@code plan}. These can be removals of replicas, and the move of a replica to another host. Retries until the
+     * report is committed. Thread-safe.
      */
     void add(GroupMetadata row, MembershipChangePlan plan) {
         if (plan.removedKeys().isEmpty() && !plan.hasArrived()) {

@@ -5,7 +5,8 @@ import dev.coracle.internal.state.RunningCommandTracker;
 
 /** Prevents a state machine's {@code apply} from blocking on a request to any group of the same host. Thread-safe. */
 public final class ApplyDeadlockGuard {
-    @SuppressWarnings("ThreadLocalUsage") // The field is not static because each host needs its own.
+    // The thread-local variable is not static, because each host in a JVM needs its own.
+    @SuppressWarnings("ThreadLocalUsage")
     private final ThreadLocal<RunningCommandTracker> lastUsed = new ThreadLocal<>();
 
     void watch(RunningCommandTracker tracker) {

@@ -32,7 +32,7 @@ final class ClientSessionEvictor {
 
     /**
      * The number of bytes that this group's sessions currently take from the host's memory budget. Used only on the
-     * applier thread.
+     * state machine's thread.
      */
     private long heldBytes;
 
@@ -45,7 +45,7 @@ final class ClientSessionEvictor {
     /**
      * Charges the current size of the group's sessions to the host's memory budget. If the sessions exceed the group's
      * share of that budget, the leader proposes to close some of them. A failed proposal is retried at the next call.
-     * Called on the applier thread whenever the sessions have changed.
+     * Called on the state machine's thread whenever the sessions have changed.
      */
     void onChange(ClientSessionTable sessions) {
         long bytes = sessions.heapBytes();

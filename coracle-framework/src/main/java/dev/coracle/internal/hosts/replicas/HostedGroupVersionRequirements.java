@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 
 /**
  * The version requirements of a group that runs on hosts. Such a group has no required version of its own, and uses
- * that of the root group. Whether its state machines are on disk is fixed in the catalogue.
+ * that of the root group. Whether its state machines are on disk is fixed in the cluster's catalogue of groups.
  *
  * @param rootGate raises the root group's required version
  */

@@ -19,7 +19,7 @@ final class HostedMessageRecipientLookup implements MessageRecipientLookup {
     private final GroupCatalogueUpdater editor;
     private final BooleanSupplier mayDelete;
 
-    /** The latest catalogue state that the host's replicas have been updated to. */
+    /** The latest version of the cluster's group metadata to which this host has adjusted its replicas. */
     private volatile GroupCatalogueState catalogue = GroupCatalogueState.EMPTY;
 
     HostedMessageRecipientLookup(

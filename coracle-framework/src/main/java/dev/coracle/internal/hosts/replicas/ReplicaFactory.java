@@ -157,8 +157,8 @@ public final class ReplicaFactory {
     }
 
     /**
-     * Logs a warning for each log entry that is configured to be skipped, but whose group is not in the catalogue. This
-     * is not an error, because a joining host may learn of the group later.
+     * Logs a warning for each log entry that is configured to be skipped, but whose group is not in the cluster's
+     * catalogue of groups. This is not an error, because a joining host may learn of the group later.
      */
     void warnOfStraySkips(GroupCatalogueState state) {
         for (LogEntryToSkip entry : host.skippedEntries) {

@@ -29,8 +29,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages this host's replica of one group. It starts, stops and deletes the replica as the group's catalogue row
- * changes. This work runs on a dedicated worker, since it calls application code and reads files. Thread-safe.
+ * Manages this host's replica of one group. It starts, stops and deletes the replica as the group's metadata changes.
+ * This work runs on a dedicated worker, since it calls application code and reads files. Thread-safe.
  */
 public final class ReplicaLifecycleManager {
     private static final long RESTART_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -48,7 +48,7 @@ public final class ReplicaLifecycleManager {
     /** The settings for starting the replica, or null if this host does not have the group's type. */
     private final @Nullable ReplicaStartSettings plan;
 
-    /** The group's catalogue row, or null until the catalogue has the group. */
+    /** The group's metadata, or null until the cluster has recorded the group. */
     private volatile @Nullable GroupMetadata row;
 
     /** The state of the replica. Modified only on the worker. */
@@ -57,7 +57,7 @@ public final class ReplicaLifecycleManager {
     /** The future for the replica's next start, or null if nobody is waiting for it. Guarded by {@code this}. */
     private @Nullable CompletableFuture<GroupMemberAssembler<?, ?, ?>> nextStart;
 
-    /** Whether the catalogue has deleted the group. A new group with the same name gets a new manager. */
+    /** Whether the group has been deleted from the cluster. A new group with the same name gets a new manager. */
     private volatile boolean deleted;
 
     /**
@@ -102,7 +102,7 @@ public final class ReplicaLifecycleManager {
 
     /**
      * Schedules an update that starts, stops or replaces the replica to match the group's row in the catalogue. Called
-     * for each new catalogue state that contains the group.
+     * for each new state of the group catalogue that contains the group.
      */
     void follow(GroupMetadata current) {
         if (!current.equals(row)) {
@@ -162,9 +162,9 @@ public final class ReplicaLifecycleManager {
     }
 
     /**
-     * Stops a replica that the catalogue no longer lists. If the replica has stopped, deletes its files and returns
-     * true. The files are kept if a recovery will restart the group from them. If the replica is still stopping,
-     * schedules another {@code update} and returns false.
+     * Stops a replica that the cluster's catalogue of groups no longer lists. If the replica has stopped, deletes its
+     * files and returns true. The files are kept if a recovery will restart the group from them. If the replica is
+     * still stopping, schedules another {@code update} and returns false.
      */
     private boolean maybeEnd(ReplicaMetadata old, @Nullable ReplicaMetadata successor, boolean ends) {
         StartedReplica last = state.started();
@@ -252,8 +252,8 @@ public final class ReplicaLifecycleManager {
 
     /**
      * Drops the reference to a replica whose move to this host was aborted, so that its heap can be reclaimed. This
-     * method does not wait for the catalogue to undo the move, because that needs a majority of the hosts and may take
-     * a long time.
+     * method does not wait for the cluster's catalogue of groups to undo the move, because that needs a majority of the
+     * hosts and may take a long time.
      */
     private void release(StartedReplica replica, String reason) {
         if (state instanceof ReplicaLifecycleState.Started last
@@ -279,7 +279,10 @@ public final class ReplicaLifecycleManager {
         }
     }
 
-    /** Records why the group cannot be created. Does nothing if the group is already in the catalogue. */
+    /**
+     * Records why the group cannot be created. Does nothing if the group is already in the cluster's catalogue of
+     * groups.
+     */
     void refuseIfMissing(String reason) {
         worker.execute(() -> {
             if (row == null) {
@@ -330,7 +333,7 @@ public final class ReplicaLifecycleManager {
 
     /**
      * Returns a future that completes when this host's replica has restored its snapshot or has failed to start. If the
-     * replica is being replaced, the future waits for the new replica that the catalogue lists.
+     * replica is being replaced, the future waits for the new replica that the cluster's catalogue of groups lists.
      */
     public CompletableFuture<?> whenStarted() {
         CompletableFuture<VoidResult> reached = new CompletableFuture<>();
@@ -437,8 +440,8 @@ public final class ReplicaLifecycleManager {
     }
 
     /**
-     * Returns whether the group is relevant to this host. The result is false only if the catalogue places the group
-     * entirely on other hosts.
+     * Returns whether the group is relevant to this host. The result is false only if the cluster's catalogue of groups
+     * places the group entirely on other hosts.
      */
     public boolean concernsHost() {
         GroupMetadata current = row;
@@ -513,7 +516,10 @@ public final class ReplicaLifecycleManager {
         return deleted;
     }
 
-    /** Returns whether the catalogue assigns a replica to this host, and that replica is not being moved or removed. */
+    /**
+     * Returns whether the cluster's catalogue of groups assigns a replica to this host, and that replica is not being
+     * moved or removed.
+     */
     boolean isPlaced() {
         GroupMetadata current = row;
         ReplicaMetadata replica = replicaRow();
@@ -542,7 +548,10 @@ public final class ReplicaLifecycleManager {
         return name;
     }
 
-    /** Returns the name of the group's type, from the catalogue or else from the declaration. */
+    /**
+     * Returns the name of the group's type, from the cluster's metadata or else from the application's declaration of
+     * the group.
+     */
     public String type() {
         GroupMetadata current = row;
         return current != null

@@ -21,15 +21,15 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariant: {@link Started} is left only when the replica is down and has released its files.
  */
 sealed interface ReplicaLifecycleState {
-    /** The catalogue places no replica on this host. */
+    /** The state in which no replica of the group is assigned to this host. */
     record Vacant() implements ReplicaLifecycleState {}
 
     /** The replica is about to start, or is starting. */
     record Starting(ReplicaMetadata placed) implements ReplicaLifecycleState {}
 
     /**
-     * The replica cannot start. The host tries again only if the replica is restarted, or if the catalogue assigns a
-     * different replica of the group to this host.
+     * The replica cannot start. The host tries again only if the replica is restarted, or if the cluster's catalogue of
+     * groups assigns a different replica of the group to this host.
      */
     record Refused(@Nullable ReplicaMetadata placed, String problem) implements ReplicaLifecycleState {}
 

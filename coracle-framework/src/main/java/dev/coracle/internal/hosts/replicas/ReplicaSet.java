@@ -64,14 +64,17 @@ public final class ReplicaSet {
 
     /**
      * The IDs of the deleted groups for which this host has told the catalogue, or is about to tell it, that the local
-     * replica has stopped. Used only on the root group's worker.
+     * replica has stopped. Used only on the root group's worker thread.
      */
     private final Set<Long> reported = new HashSet<>();
 
     /** Whether the host is stopping. Guarded by {@code this}. */
     private boolean closed;
 
-    /** The last catalogue state that was processed, or null before the first. Used only on the root group's worker. */
+    /**
+     * The last state of the group catalogue that was processed, or null before the first. Used only on the root group's
+     * worker thread.
+     */
     private @Nullable GroupCatalogueState followed;
 
     /** Creates the set, with a {@link ReplicaLifecycleManager} for each group that the application has declared. */
@@ -103,8 +106,8 @@ public final class ReplicaSet {
     }
 
     /**
-     * Starts the replicas that a catalogue state places on this host, and drops all others. Called on the root group's
-     * worker.
+     * Starts the replicas that a state of the group catalogue places on this host, and drops all others. Called on the
+     * root group's worker thread.
      */
     public synchronized void follow(GroupCatalogueState state) throws StorageException {
         if (closed) {
@@ -172,8 +175,8 @@ public final class ReplicaSet {
     }
 
     /**
-     * For each deleted group that had a replica on this host, tells the catalogue once that replica has stopped. If the
-     * replica has not run since this host started, the report is sent immediately.
+     * For each deleted group that had a replica on this host, tells the cluster's catalogue of groups once that replica
+     * has stopped. If the replica has not run since this host started, the report is sent immediately.
      */
     private void reportDrops(DeletedGroupRecords deletions, Map<Long, CompletableFuture<List<Long>>> downs) {
         Set<Long> awaited = new HashSet<>();
@@ -190,7 +193,7 @@ public final class ReplicaSet {
 
     /**
      * Returns the router through which this host sends requests to a group's leader. Returns null if the group has been
-     * deleted, or if this host has not yet processed the group's catalogue record.
+     * deleted, or if this host has not yet processed the group's metadata.
      */
     public @Nullable LeaderRequestRouter routeTo(GroupMetadata group) {
         ReplicaLifecycleManager slot = slots.get(group.name());
@@ -208,7 +211,7 @@ public final class ReplicaSet {
 
     /**
      * Returns the object that manages this host's replica of a group, or null if the group is neither declared nor in
-     * the catalogue.
+     * the cluster's catalogue of groups.
      */
     public @Nullable ReplicaLifecycleManager slot(String name) {
         return slots.get(name);
@@ -258,7 +261,7 @@ public final class ReplicaSet {
                 || types.replicas().keySet().stream().anyMatch(types::isRegistered);
     }
 
-    /** Returns whether the catalogue has a group whose type this host does not have. */
+    /** Returns whether the cluster has a group whose type this host's application has not registered. */
     public boolean hasUnknownTypes() {
         return slots.values().stream().anyMatch(ReplicaLifecycleManager::lacksType);
     }

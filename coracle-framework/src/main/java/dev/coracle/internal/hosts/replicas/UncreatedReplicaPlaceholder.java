@@ -17,7 +17,8 @@ public final class UncreatedReplicaPlaceholder<C, R extends @Nullable Object, S 
     private final CompletableFuture<GroupMemberAssembler<C, R, S>> started;
     private final CompletableFuture<StopReason> stopped;
 
-    @SuppressWarnings("unchecked") // The caller has checked the group's type arguments C, R and S.
+    // The cast is safe, because the caller has checked the group's type arguments C, R and S.
+    @SuppressWarnings("unchecked")
     public UncreatedReplicaPlaceholder(
             CompletableFuture<GroupMemberAssembler<?, ?, ?>> running,
             Supplier<String> whyNotRunning,

@@ -31,7 +31,9 @@ public final class DeclaredGroupCreator {
 
     private final List<GroupDeclarationProposer> declarers = new CopyOnWriteArrayList<>();
 
-    /** The latest catalogue state, or null during log replay. Used only on the root group's worker. */
+    /**
+     * The latest state of the group catalogue, or null during log replay. Used only on the root group's worker thread.
+     */
     private @Nullable GroupCatalogueState state;
 
     DeclaredGroupCreator(

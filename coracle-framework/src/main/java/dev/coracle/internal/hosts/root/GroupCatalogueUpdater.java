@@ -20,13 +20,19 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Applies requested changes to the catalogue, with retries. Thread-safe. Callbacks run on the root group's worker. */
+/**
+ * Applies requested changes to the catalogue, with retries. Thread-safe. Callbacks run on the root group's worker
+ * thread.
+ */
 public final class GroupCatalogueUpdater {
-    /** Chooses the catalogue command that carries out a requested change, given the catalogue's current state. */
+    /**
+     * Chooses the command that makes a requested change to the cluster's group metadata, given the current metadata.
+     */
     public interface Decision {
         /**
-         * Returns the command to propose, or null if the catalogue needs no further change. This method is called again
-         * if the catalogue changed before the command was applied, or if the command's outcome is unknown.
+         * Returns the command to propose, or null if the cluster's catalogue of groups needs no further change. This
+         * method is called again if the catalogue changed before the command was applied, or if the command's outcome
+         * is unknown.
          *
          * @throws IllegalArgumentException to refuse the requested change
          */
@@ -149,8 +155,8 @@ public final class GroupCatalogueUpdater {
     }
 
     /**
-     * Makes the catalogue change that {@code decision} chooses. Completes {@code reply} with a catalogue state that
-     * includes the change.
+     * Makes the catalogue change that {@code decision} chooses. Completes {@code reply} with a state of the group
+     * catalogue that includes the change.
      */
     public void change(long deadlineNanos, Decision decision, Reply<GroupCatalogueState> reply) {
         if (hold.isHeld()) {

@@ -16,9 +16,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /**
- * Proposes a host's group declarations until the catalogue has accepted or refused them. A declaration is proposed only
- * once a majority of the hosts has its group type, so that trying a new release on one host creates no groups. Runs on
- * the root group's worker.
+ * Proposes a host's group declarations until the cluster's catalogue of groups has accepted or refused them. A
+ * declaration is proposed only once a majority of the hosts has its group type, so that trying a new release on one
+ * host creates no groups. Runs on the root group's worker thread.
  */
 final class GroupDeclarationProposer {
     /**

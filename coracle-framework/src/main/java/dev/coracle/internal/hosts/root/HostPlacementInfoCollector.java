@@ -30,7 +30,7 @@ import java.util.function.Supplier;
 
 /**
  * Asks all hosts for the information that is needed to place replicas, their {@code HostPlacementInfo}. It does not
- * wait for a host that has recently failed to respond. Used only on the root group's worker, except for
+ * wait for a host that has recently failed to respond. Used only on the root group's worker thread, except for
  * {@link #answer}.
  */
 public final class HostPlacementInfoCollector {
@@ -111,7 +111,7 @@ public final class HostPlacementInfoCollector {
 
     /**
      * Collects the {@code HostPlacementInfo} of all hosts, and passes the result to {@code next} on the root group's
-     * worker.
+     * worker thread.
      */
     void ask(Consumer<HostZonesAndCapacities> next) {
         ask(false, next);
@@ -119,7 +119,7 @@ public final class HostPlacementInfoCollector {
 
     /**
      * Collects the {@code HostPlacementInfo} of all hosts, and passes the result to {@code next} on the root group's
-     * worker.
+     * worker thread.
      *
      * @param refine whether the hosts should take snapshots of their replicas, so that later results have more exact
      *     size estimates

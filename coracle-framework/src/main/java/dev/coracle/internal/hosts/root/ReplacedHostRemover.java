@@ -17,7 +17,8 @@ import java.util.function.Supplier;
 /**
  * Removes the host that a joining host has replaced, once no group has a replica on it. The join itself only demotes
  * the old host to a learner. This way, one group that cannot change its members does not keep the other groups from
- * adding the new host. Runs on the root group's worker, both on the joining host and on the leader that added it.
+ * adding the new host. Runs on the root group's worker thread, both on the joining host and on the leader that added
+ * it.
  */
 final class ReplacedHostRemover {
     private final long host;

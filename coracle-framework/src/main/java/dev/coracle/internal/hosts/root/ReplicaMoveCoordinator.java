@@ -33,8 +33,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Moves replicas between hosts, and reports the placement status. While this host leads the root group, this class runs
- * the {@code PlacementPlanner} and proposes the planned changes to the catalogue. A new leader can continue from the
- * catalogue alone. Used only on the root group's worker, except for the public methods.
+ * the {@code PlacementPlanner} and proposes the planned changes to the cluster's catalogue of groups. A new leader can
+ * continue from the catalogue alone. Used only on the root group's worker thread, except for the public methods.
  */
 public final class ReplicaMoveCoordinator {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
@@ -114,8 +114,9 @@ public final class ReplicaMoveCoordinator {
     }
 
     /**
-     * Handles a new catalogue state. Starts the periodic planning of replica moves as soon as the cluster needs it. The
-     * cluster needs it if it uses availability zones or fixed numbers of replicas, or if it has deleted a group.
+     * Handles a new state of the group catalogue. Starts the periodic planning of replica moves as soon as the cluster
+     * needs it. The cluster needs it if it uses availability zones or fixed numbers of replicas, or if it has deleted a
+     * group.
      *
      * @param last the previous state, or null if {@code state} is the first one
      * @param isUrgent whether to plan immediately; false if the only changes are created or deleted groups
@@ -134,7 +135,7 @@ public final class ReplicaMoveCoordinator {
         }
         if (!started && (isConfigured || state.hasAssignments() || state.deleted() > 0)) {
             started = true;
-            // Plan periodically, because hosts fail and return without any change to the catalogue.
+            // Plan periodically, because hosts fail and return without any change to the cluster's catalogue of groups.
             worker.repeat(this::check, timing.electionNanos());
         }
         if (isUrgent) {
@@ -222,8 +223,8 @@ public final class ReplicaMoveCoordinator {
     }
 
     /**
-     * Ends a planning round. Writes a log message for each planned placement change that the catalogue accepted; the
-     * catalogue may have rejected others. Thread-safe.
+     * Ends a planning round. Writes a log message for each planned placement change that the cluster's catalogue of
+     * groups accepted; the catalogue may have rejected others. Thread-safe.
      */
     private void endRound(PlacementStatusBuilder overview, boolean tookAll) {
         worker.execute(() -> {

@@ -86,7 +86,7 @@ final class ReplicaMoveMonitor {
     }
 
     /**
-     * Starts or stops monitoring a group's replica move when the group's catalogue record changes from {@code old} to
+     * Starts or stops monitoring a group's replica move when the group's metadata changes from {@code old} to
      * {@code row}. Called on every host.
      */
     synchronized void onChange(@Nullable GroupMetadata old, @Nullable GroupMetadata row) {

@@ -50,8 +50,8 @@ public final class ReplicaMoveRequestHandler {
     }
 
     /**
-     * Cancels a group's replica move. Replies once the catalogue marks the new replica, on the move's target host, for
-     * removal.
+     * Cancels a group's replica move. Replies once the cluster's catalogue of groups marks the new replica, on the
+     * move's target host, for removal.
      */
     public void cancel(String group, Reply<VoidResult> reply) {
         rearrange(

@@ -55,8 +55,8 @@ public final class ReplicaPlacementCoordinator {
     private final List<HostedMembershipProtocol> protocols = new CopyOnWriteArrayList<>();
 
     /**
-     * The last catalogue state that this host has processed. It is null while the root group is still replaying its log
-     * at startup. Used only on the root group's worker.
+     * The last state of the group catalogue that this host has processed. It is null while the root group is still
+     * replaying its log at startup. Used only on the root group's worker thread.
      */
     private @Nullable GroupCatalogueState state;
 
@@ -129,9 +129,9 @@ public final class ReplicaPlacementCoordinator {
     /**
      * Starts to process changes of the catalogue. Called once, when the root group's node is running.
      *
-     * @param host receives each new catalogue state on the root group's worker, and starts and drops replicas
-     *     accordingly. It must use only the state that it receives, and must not read the catalogue itself (see
-     *     {@link GroupCatalogueChangeNotifier})
+     * @param host receives each new state of the group catalogue on the root group's worker thread, and starts and
+     *     drops replicas accordingly. It must use only the state that it receives, and must not read the catalogue
+     *     itself (see {@link GroupCatalogueChangeNotifier})
      */
     public void start(Consumer<GroupCatalogueState> host) {
         new GroupCatalogueChangeNotifier(catalogue, resources.worker, current -> {
@@ -158,7 +158,9 @@ public final class ReplicaPlacementCoordinator {
         return editor;
     }
 
-    /** Reports to the catalogue that this host's replica of a deleted group has stopped permanently. */
+    /**
+     * Reports to the cluster's catalogue of groups that this host's replica of a deleted group has stopped permanently.
+     */
     public void report(GroupCatalogueCommand.Dropped.Stop drop) {
         reports.add(drop);
     }
@@ -261,8 +263,8 @@ public final class ReplicaPlacementCoordinator {
     }
 
     /**
-     * Creates the object that keeps one replica's group membership in line with the catalogue. The object is notified
-     * of catalogue changes until the replica stops.
+     * Creates the object that keeps one replica's group membership in line with the cluster's catalogue of groups. The
+     * object is notified of catalogue changes until the replica stops.
      */
     public HostedMembershipProtocol protocol(
             GroupMetadata row, GroupMemberAssembler<?, ?, ?> group, MemberThreadsAndListeners groupResources) {

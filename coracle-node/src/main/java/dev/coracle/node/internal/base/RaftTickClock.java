@@ -109,7 +109,6 @@ public final class RaftTickClock {
         maxDue = ticks;
     }
 
-    /** Counts one tick. */
     public void increment() {
         count++;
     }

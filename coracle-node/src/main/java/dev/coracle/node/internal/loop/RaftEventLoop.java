@@ -438,7 +438,7 @@ public final class RaftEventLoop extends AbstractNodeWorker {
         return later ? 0 : 1;
     }
 
-    /** Called by the applier when it has finished tasks. */
+    /** Called by the thread that runs the state machine when it has finished tasks. */
     public void onApplierDone(long appliedIndex) {
         VarHandle.fullFence();
         if (collectsLater) {

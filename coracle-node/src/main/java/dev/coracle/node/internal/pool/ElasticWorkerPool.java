@@ -32,21 +32,22 @@ public final class ElasticWorkerPool extends WorkerScheduler {
     static final long LOOK_NANOS = 5_000_000;
 
     /**
-     * How long a worker thread may run queued agents back to back. After this time, it sends the responses that those
-     * agents have buffered, and wakes another thread to help.
+     * How long a worker thread may run queued background tasks (agents) back to back. After this time, it sends the
+     * responses that those agents have buffered, and wakes another thread to help.
      */
     private static final long BATCH_NANOS = 250_000;
 
     /**
-     * The number of periodic checks that must find a worker thread in the same run of an agent before the thread counts
-     * as stuck. The pool counts checks instead of measuring time, so that a pause of the whole process does not make
-     * threads look stuck.
+     * The number of periodic checks that must find a worker thread in the same run of a background task (agent) before
+     * the thread counts as stuck. The pool counts checks instead of measuring time, so that a pause of the whole
+     * process does not make threads look stuck.
      */
     private static final int LONG_LOOKS = 4;
 
     /**
-     * The number of periodic checks after which a worker thread that is still in the same run of an agent counts as
-     * hung. This corresponds to two seconds. A hung thread is treated as blocked, even if it is using the CPU.
+     * The number of periodic checks after which a worker thread that is still in the same run of a background task
+     * (agent) counts as hung. This corresponds to two seconds. A hung thread is treated as blocked, even if it is using
+     * the CPU.
      */
     private static final int HUNG_LOOKS = 400;
 
@@ -74,7 +75,8 @@ public final class ElasticWorkerPool extends WorkerScheduler {
     private final int maxThreads;
     private final long keepAliveNanos;
 
-    @SuppressWarnings("UnnecessaryLambda") // Created in advance, since it may be needed when the heap is full.
+    // The error handler. It is allocated in advance, because it may be needed when the heap is full.
+    @SuppressWarnings("UnnecessaryLambda")
     private final Consumer<Throwable> warn = cause -> LOGGER.warn("a pool of threads failed, and tries again", cause);
 
     /**
@@ -87,8 +89,8 @@ public final class ElasticWorkerPool extends WorkerScheduler {
     private final List<Worker> idle;
 
     /**
-     * The number of worker threads that have been started or woken to run a queued agent, but have not looked at the
-     * ready queue yet.
+     * The number of worker threads that have been started or woken to run a queued background task (agent), but have
+     * not looked at the ready queue yet.
      */
     private int arriving;
 
@@ -110,8 +112,8 @@ public final class ElasticWorkerPool extends WorkerScheduler {
     private boolean closed;
 
     private final FlushBatcher.Flush wakeWorkers = new FlushBatcher.Flush() {
-        // Called only if the thread that queued the agents blocks before the end of its Burst, which defers wake-ups.
-        // That thread may be waiting for one of those agents, so wake a worker thread for each of them.
+        // Called only if the thread that queued the background tasks blocks while FlushBatcher is deferring its
+        // wake-ups. That thread may be waiting for one of those tasks, so wake a worker thread for each of them.
         @Override
         public void flush() {
             synchronized (lock) {
@@ -159,8 +161,8 @@ public final class ElasticWorkerPool extends WorkerScheduler {
     }
 
     /**
-     * Lets all threads exit as soon as they are idle, without waiting for them. Remaining agents still run, on new
-     * threads if necessary.
+     * Lets all threads exit as soon as they are idle, without waiting for them. Remaining background tasks (agents)
+     * still run, on new threads if necessary.
      */
     public void close() {
         synchronized (lock) {
@@ -208,8 +210,8 @@ public final class ElasticWorkerPool extends WorkerScheduler {
     }
 
     /**
-     * If agents are waiting and the pool may grow, schedules the monitoring thread to check whether another worker
-     * thread is needed.
+     * If background tasks (agents) are waiting and the pool may grow, schedules the monitoring thread to check whether
+     * another worker thread is needed.
      */
     private void watchQueue() {
         if (first != null && mayGrow()) {
@@ -225,9 +227,9 @@ public final class ElasticWorkerPool extends WorkerScheduler {
         if (workers.size() < baseThreads) {
             return waiting.readyNanos;
         }
-        // Choose the time of the next check for blocked threads. With exactly baseThreads threads, check once the agent
-        // has been queued for LOOK_NANOS. With more threads, check every LOOK_NANOS, even if the agent was just queued.
-        // Waiting for each agent would stop the pool's growth before it has enough threads.
+        // Choose the time of the next check for blocked threads. With exactly baseThreads threads, check once the
+        // background task (agent) has been queued for LOOK_NANOS. With more threads, check every LOOK_NANOS, even if
+        // the agent was just queued. Waiting for each agent would stop the pool's growth before it has enough threads.
         boolean fresh = workers.size() == baseThreads && waiting.readyNanos - lookedNanos > 0;
         return LOOK_NANOS + (fresh ? waiting.readyNanos : lookedNanos);
     }
@@ -240,7 +242,7 @@ public final class ElasticWorkerPool extends WorkerScheduler {
                 started.start();
                 timekeeper = started;
             } catch (OutOfMemoryError noThread) {
-                // The thread could not be started. The start is retried when the next agent becomes ready.
+                // The thread could not be started. Try again when the next background task becomes ready to run.
                 report(warn, noThread);
             }
         } else if (asleep && deadlineNanos - wakesNanos < 0) {
@@ -295,7 +297,8 @@ public final class ElasticWorkerPool extends WorkerScheduler {
             Worker worker = workers.get(i);
             if (worker.taken != null && worker.looks < HUNG_LOOKS) {
                 worker.looks++;
-                // Skip sampling the thread's state again if it is already known to be blocked in a long-running agent.
+                // Skip sampling the thread's state again if it is already known to be blocked in a long-running
+                // background task (agent).
                 worker.examined = worker.looks > LONG_LOOKS && worker.isWaiting();
             }
         }
@@ -413,7 +416,10 @@ public final class ElasticWorkerPool extends WorkerScheduler {
         public void onWork(Runnable wakeUp) {}
     }
 
-    /** A thread that runs one ready agent after another. Its fields are written under the lock. */
+    /**
+     * A pool thread that runs one ready background task ({@code Agent}) after another. Its fields are written under the
+     * pool's lock.
+     */
     private final class Worker {
         private final Thread thread;
         private final Runnable runBatch = this::runBatch;
@@ -423,23 +429,25 @@ public final class ElasticWorkerPool extends WorkerScheduler {
         private boolean isIdle;
         private boolean isArriving = true;
 
-        // The agent that this worker is running, or null, and the time at which the worker last checked the ready
-        // queue.
+        // The background task (agent) that this worker is running, or null, and the time at which the worker last
+        // checked the ready queue.
         private @Nullable Handle taken;
         private long takenNanos;
 
         /**
-         * Whether more agents were waiting in the ready queue when this thread took its current agent from that queue.
+         * Whether more background tasks (agents) were waiting in the ready queue when this thread took its current
+         * agent from that queue.
          */
         private boolean othersWait;
 
         /**
-         * Whether this thread is currently inside an agent. Only then does blocking count as a reason to grow the pool,
-         * because outside an agent the thread may just be waiting for the pool's lock. Written without the lock.
+         * Whether this thread is currently inside a background task (agent). Only then does blocking count as a reason
+         * to grow the pool, because outside an agent the thread may just be waiting for the pool's lock. Written
+         * without the lock.
          */
         private volatile boolean inTurn;
 
-        /** The number of periodic checks that have found this thread running its current agent. */
+        /** The number of periodic checks that have found this thread running its current background task (agent). */
         private int looks;
 
         /**
@@ -450,8 +458,8 @@ public final class ElasticWorkerPool extends WorkerScheduler {
 
         /**
          * The results of the recent checks of this thread, one bit each, with the latest in the lowest bit. A set bit
-         * means that the thread was blocked. The history is kept across agents, so that frequent short blocking is
-         * detected too.
+         * means that the thread was blocked. The history is kept across background tasks (agents), so that frequent
+         * short blocking is detected too.
          */
         private int history;
 
@@ -482,8 +490,8 @@ public final class ElasticWorkerPool extends WorkerScheduler {
 
         /**
          * Returns whether this thread counts as blocked when the pool decides whether to add a thread. Two conditions
-         * must hold. The thread was blocked at the last periodic check. In addition, it has been running one agent for
-         * a long time, or it was blocked at many recent checks.
+         * must hold. The thread was blocked at the last periodic check. In addition, it has been running one background
+         * task (agent) for a long time, or it was blocked at many recent checks.
          */
         boolean isWaiting() {
             return (history & 1) != 0 && (looks >= LONG_LOOKS || oftenWaits());
@@ -534,7 +542,8 @@ public final class ElasticWorkerPool extends WorkerScheduler {
                 if (othersWait && (agent.turnNanos > BATCH_NANOS || !maybeWakeLater())) {
                     dispatchReady();
                 }
-                // Clear the interrupt flag, which would close any file channel that the agent uses on this thread.
+                // Clear the interrupt flag, which would close any file channel that the background task (agent) uses on
+                // this thread.
                 Thread.interrupted();
                 inTurn = true;
                 agent.turn(Integer.MAX_VALUE);

@@ -18,20 +18,20 @@ public final class SingleThreadWorkerScheduler extends WorkerScheduler implement
      */
     private static final int CALLS_PER_TURN = 2;
 
-    /** The process is considered busy if one round runs more than this number of agents. */
+    /** The process is considered busy if one round runs more than this number of background tasks (agents). */
     private static final int BUSY_AGENTS = 4;
 
     private static final long BUSY_NANOS = 10_000_000;
 
     /**
-     * The minimum time between the start of a round that runs many agents and the start of the next round. During the
-     * pause more agents become ready, and can then share one disk sync.
+     * The minimum time between the start of a round that runs many background tasks (agents) and the start of the next
+     * round. During the pause more agents become ready, and can then share one disk sync.
      */
     static final long PACE_NANOS = 1_500_000;
 
     /**
-     * The amount that each agent in a round adds to the minimum interval before the next round. A round with very many
-     * agents is therefore followed by a longer pause, up to {@link #MAX_PACE_NANOS}.
+     * The amount that each background task (agent) in a round adds to the minimum interval before the next round. A
+     * round with very many agents is therefore followed by a longer pause, up to {@link #MAX_PACE_NANOS}.
      */
     private static final long AGENT_PACE_NANOS = 100_000;
 
@@ -64,26 +64,26 @@ public final class SingleThreadWorkerScheduler extends WorkerScheduler implement
     private volatile long busyUntilNanos;
 
     /**
-     * Whether the next round is postponed until {@link #resumeNanos}. During the pause, an agent that becomes ready
-     * does not wake the thread that runs the rounds, because that thread wakes up at {@code resumeNanos} anyway. This
-     * field and {@code resumeNanos} are guarded by the pool's lock.
+     * Whether the next round is postponed until {@link #resumeNanos}. During the pause, a background task (agent) that
+     * becomes ready does not wake the thread that runs the rounds, because that thread wakes up at {@code resumeNanos}
+     * anyway. This field and {@code resumeNanos} are guarded by the pool's lock.
      */
     private boolean pausing;
 
     private long resumeNanos;
 
     /**
-     * The recent load, expressed as the time at which a leaky bucket would be empty. Each round with many agents adds
-     * {@link #OVERLOAD_DIVISOR} times its duration, so a time further in the future means a higher load. This field and
-     * {@code overloaded} are accessed only by the thread that is running a round.
+     * The recent load, expressed as the time at which a leaky bucket would be empty. Each round with many background
+     * tasks (agents) adds {@link #OVERLOAD_DIVISOR} times its duration, so a time further in the future means a higher
+     * load. This field and {@code overloaded} are accessed only by the thread that is running a round.
      */
     private long loadUntilNanos;
 
     private boolean overloaded;
 
     /**
-     * The thread that is running the agents of the current round, or null. It need not be volatile, because threads
-     * only check whether it is the current thread.
+     * The thread that is running the background tasks (agents) of the current round, or null. It need not be volatile,
+     * because threads only check whether it is the current thread.
      */
     private @Nullable Thread givesTurns;
 
@@ -113,9 +113,9 @@ public final class SingleThreadWorkerScheduler extends WorkerScheduler implement
     }
 
     /**
-     * Adds an agent like {@link #add}, and also gives the agent a callback through {@link Agent#onHelp}. A thread that
-     * has queued work for the agent can invoke that callback. The thread then runs the next round itself if possible,
-     * which saves waking this scheduler's dedicated thread.
+     * Adds a background task (agent) like {@link #add}, and also gives the agent a callback through
+     * {@link Agent#onHelp}. A thread that has queued work for the agent can invoke that callback. The thread then runs
+     * the next round itself if possible, which saves waking this scheduler's dedicated thread.
      */
     public Handle addWithHelp(Agent agent, long maxSleepNanos, Consumer<Throwable> onAgentError) {
         Handle handle = new Handle(agent, maxSleepNanos, onAgentError);
@@ -128,32 +128,32 @@ public final class SingleThreadWorkerScheduler extends WorkerScheduler implement
     }
 
     /**
-     * Adds an agent to the ready queue without waking any thread. The caller must then call {@link #help}, which starts
-     * a round.
+     * Adds a background task (agent) to the ready queue without waking any thread. The caller must then call
+     * {@link #help}, which starts a round.
      */
     void queue(Handle handle) {
         handle.wake(false);
     }
 
     /**
-     * Starts a round that runs the ready agents. The round runs on the calling thread if possible, and otherwise on
-     * this scheduler's dedicated thread.
+     * Starts a round that runs the ready background tasks (agents). The round runs on the calling thread if possible,
+     * and otherwise on this scheduler's dedicated thread.
      */
     void help() {
         help.run();
     }
 
     /**
-     * Returns whether the calling thread is currently running the agents of a round. If so, the {@code endOfRound}
-     * action, such as a network flush, is still to come.
+     * Returns whether the calling thread is currently running the background tasks (agents) of a round. If so, the
+     * {@code endOfRound} action, such as a network flush, is still to come.
      */
     public boolean isBeforeAction() {
         return Thread.currentThread().equals(givesTurns);
     }
 
     /**
-     * Returns whether this scheduler is overloaded, meaning that rounds with many agents have recently taken up a large
-     * share of the time. May be called only by an agent while it runs in a round.
+     * Returns whether this scheduler is overloaded, meaning that rounds with many background tasks (agents) have
+     * recently taken up a large share of the time. May be called only by an agent while it runs in a round.
      */
     public boolean isOverloaded() {
         return overloaded;

@@ -43,7 +43,7 @@ public abstract sealed class WorkerScheduler permits SingleThreadWorkerScheduler
      */
     private final WorkerTimerQueue timers = new WorkerTimerQueue();
 
-    /** The number of agents that have not been removed. */
+    /** The number of background tasks (agents) that are registered with this scheduler. */
     private int agents;
 
     /** The head of the ready queue, which is linked through {@link Handle#next}. */
@@ -58,7 +58,7 @@ public abstract sealed class WorkerScheduler permits SingleThreadWorkerScheduler
         this.clock = clock;
     }
 
-    /** Assigns a thread to the agents that are ready. The caller must hold the lock. */
+    /** Assigns a thread to the background tasks that are ready to run. The caller must hold the lock. */
     abstract void dispatch();
 
     /**
@@ -74,7 +74,7 @@ public abstract sealed class WorkerScheduler permits SingleThreadWorkerScheduler
         }
     }
 
-    /** Assigns a thread to the ready agents, if there are any. */
+    /** Assigns a thread to the background tasks that are ready to run, if there are any. */
     public final void dispatchReady() {
         synchronized (lock) {
             if (first != null) {
@@ -83,7 +83,9 @@ public abstract sealed class WorkerScheduler permits SingleThreadWorkerScheduler
         }
     }
 
-    /** Ensures that an agent that has just become ready gets a thread. The caller must hold the lock. */
+    /**
+     * Ensures that a background task (agent) that has just become ready gets a thread. The caller must hold the lock.
+     */
     void onReady() {
         if (!dispatchesLater.getAsBoolean()) {
             dispatch();
@@ -114,8 +116,8 @@ public abstract sealed class WorkerScheduler permits SingleThreadWorkerScheduler
     }
 
     /**
-     * Ensures that the agent checks for work again, and returns whether it was added to the ready queue. The caller
-     * must hold the lock.
+     * Ensures that the background task (agent) checks for work again, and returns whether it was added to the ready
+     * queue. The caller must hold the lock.
      */
     private boolean signal(Handle handle, long now) {
         handle.signalled = true;
@@ -156,9 +158,9 @@ public abstract sealed class WorkerScheduler permits SingleThreadWorkerScheduler
     }
 
     /**
-     * Returns an agent to the pool after it has run. The agent is removed if it has finished, is queued again if it has
-     * more work, and otherwise sleeps. The caller must hold the lock, and must ensure that some thread then checks the
-     * ready queue and the timers.
+     * Returns a background task (agent) to the pool after it has run. The agent is removed if it has finished, is
+     * queued again if it has more work, and otherwise sleeps. The caller must hold the lock, and must ensure that some
+     * thread then checks the ready queue and the timers.
      */
     final void settle(Handle handle) {
         handle.runner = null;
@@ -184,7 +186,8 @@ public abstract sealed class WorkerScheduler permits SingleThreadWorkerScheduler
     }
 
     /**
-     * Wakes the next agent whose timer has expired, and returns whether there was one. The caller must hold the lock.
+     * Wakes the next background task (agent) whose timer has expired, and returns whether there was one. The caller
+     * must hold the lock.
      */
     final boolean maybeFireTimer(long now) {
         Handle handle = timers.earliest();
@@ -214,7 +217,7 @@ public abstract sealed class WorkerScheduler permits SingleThreadWorkerScheduler
                 LOGGER.error("an error handler failed on {}", cause, failure);
             } catch (Throwable ignored) {
                 // Even logging failed, probably because the heap is full. Ignore that, because this thread must keep
-                // running the other agents.
+                // running the other background tasks (agents).
             }
         }
     }
@@ -242,8 +245,8 @@ public abstract sealed class WorkerScheduler permits SingleThreadWorkerScheduler
         private volatile boolean withdrawn;
 
         /**
-         * The thread that has taken the agent from the ready queue and has not yet returned it to the pool. Written
-         * under the lock.
+         * The thread that has taken the background task (agent) from the ready queue and has not yet returned it to the
+         * pool. Written under the lock.
          */
         private volatile @Nullable Thread runner;
 
@@ -258,7 +261,8 @@ public abstract sealed class WorkerScheduler permits SingleThreadWorkerScheduler
         @Nullable
         Handle next;
 
-        // The following fields describe the agent's latest run. Only the thread that runs the agent accesses them.
+        // The following fields describe the agent's latest run. Only the thread that runs the background task (agent)
+        // accesses them.
         long turnEndNanos;
         long turnNanos;
         private long restNanos;
@@ -270,14 +274,17 @@ public abstract sealed class WorkerScheduler permits SingleThreadWorkerScheduler
             this.onError = onError;
         }
 
-        /** Ensures that the agent checks for work again. Any thread may call this after it has queued work. */
+        /**
+         * Ensures that the background task (agent) checks for work again. Any thread may call this after it has queued
+         * work.
+         */
         public void wake() {
             wake(true);
         }
 
         /**
-         * Ensures that the agent checks for work again. If {@code dispatch} is false, no thread is woken, and the
-         * caller must ensure that the ready queue is processed.
+         * Ensures that the background task (agent) checks for work again. If {@code dispatch} is false, no thread is
+         * woken, and the caller must ensure that the ready queue is processed.
          */
         void wake(boolean dispatch) {
             // The caller has just added work to the agent's queue, using only a release write. Without a full fence,
@@ -294,8 +301,8 @@ public abstract sealed class WorkerScheduler permits SingleThreadWorkerScheduler
         }
 
         /**
-         * Runs the agent by calling its {@code doWork} method repeatedly. Stops when the agent has no more work, after
-         * a millisecond, or after {@code maxCalls} calls. Never throws.
+         * Runs the background task (agent) by calling its {@code doWork} method repeatedly. Stops when the agent has no
+         * more work, after a millisecond, or after {@code maxCalls} calls. Never throws.
          */
         void turn(int maxCalls) {
             try {
@@ -330,13 +337,16 @@ public abstract sealed class WorkerScheduler permits SingleThreadWorkerScheduler
             return maxSleepNanos >= FOREVER_NANOS ? FOREVER_NANOS : maxSleepNanos - Math.floorMod(now, maxSleepNanos);
         }
 
-        /** Removes the agent after one more call of {@code doWork}. Does not wait. */
+        /** Removes the background task (agent) after one more call of {@code doWork}. Does not wait. */
         public void finish() {
             finishing = true;
             wake();
         }
 
-        /** Removes the agent without a further call of {@code doWork}. Does not wait for a call in progress. */
+        /**
+         * Removes the background task (agent) without a further call of {@code doWork}. Does not wait for a call in
+         * progress.
+         */
         public void withdraw() {
             withdrawn = true;
             wake();
@@ -379,7 +389,7 @@ public abstract sealed class WorkerScheduler permits SingleThreadWorkerScheduler
             }
         }
 
-        /** Returns the thread that is running the agent, or null. */
+        /** Returns the thread that is running the background task (agent), or null. */
         public @Nullable Thread runner() {
             return runner;
         }

@@ -163,13 +163,15 @@ public abstract class NodeRequest<T extends @Nullable Object> {
         }
 
         @Override
-        @SuppressWarnings("NullAway") // NullAway cannot follow the nullable type argument.
+        // Suppresses a false warning: the null checker cannot follow the nullable type argument.
+        @SuppressWarnings("NullAway")
         public void deliver(Reply<? super @Nullable Object> reply, @Nullable Object answer) {
             reply.done(answer, index());
         }
 
         @Override
-        @SuppressWarnings("NullAway") // NullAway cannot follow the nullable type argument.
+        // Suppresses a false warning: the null checker cannot follow the nullable type argument.
+        @SuppressWarnings("NullAway")
         public void finish() {
             if (result instanceof Failure refusal) {
                 fail(refusal);

@@ -83,7 +83,7 @@ public final class RequestQueue {
         return queue.poll();
     }
 
-    /** Makes room for new requests, after requests with a total size of {@code bytes} have ended. */
+    /** Frees queue capacity for new requests, after requests with a total size of {@code bytes} have ended. */
     void release(long bytes) {
         openBytes.addAndGet(-bytes);
         share.release(bytes);

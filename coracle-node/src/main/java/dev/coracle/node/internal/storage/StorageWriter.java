@@ -125,7 +125,7 @@ public final class StorageWriter extends AbstractNodeWorker {
         return mustSyncCommit;
     }
 
-    /** Tells whether the log had no room for the next write, which must then be tried again later. */
+    /** Returns whether the next log write is waiting for free disk space, and must be retried later. */
     public boolean waitsForRoom() {
         return waitsForRoom;
     }

@@ -164,7 +164,6 @@ final class TomlTable {
         return has(key) && !List.of(neutral).contains(node.get(key).toString());
     }
 
-    /** Whether {@code key} has a value. */
     boolean has(String key) {
         return node.has(key);
     }

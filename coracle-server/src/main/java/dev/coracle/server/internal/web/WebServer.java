@@ -40,7 +40,7 @@ final class WebServer implements AutoCloseable {
 
     static {
         // Turn off Javalin's logger, because it prints a stack trace even for exceptions that Javalin throws to its
-        // caller. Failed requests are logged by the Refusals class instead.
+        // caller. Failed requests are logged by the HttpErrorMapper class instead.
         JavalinLogger.enabled = false;
     }
 

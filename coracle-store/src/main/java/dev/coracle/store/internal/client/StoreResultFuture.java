@@ -143,7 +143,10 @@ public final class StoreResultFuture<T> extends CompletableFuture<T> {
         return join();
     }
 
-    /** Overrides a Java 19 method. */
+    /**
+     * Returns the exception with which this future failed. On Java 19 and later, this overrides
+     * {@code Future.exceptionNow}.
+     */
     public Throwable exceptionNow() {
         if (!isCompletedExceptionally() || isCancelled()) {
             throw new IllegalStateException("the future has not failed");

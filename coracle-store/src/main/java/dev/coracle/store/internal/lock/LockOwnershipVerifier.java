@@ -68,7 +68,7 @@ final class LockOwnershipVerifier {
         nextNanos = informedNanos + intervalNanos;
     }
 
-    /** Starts a round of checks if one is due or the previous one has failed. */
+    /** Starts to verify that this process still holds its locks, if a check is due or the previous one has failed. */
     void tick() {
         if (!lease.hasClaims()) {
             informedNanos = scheduler.nanoTime();

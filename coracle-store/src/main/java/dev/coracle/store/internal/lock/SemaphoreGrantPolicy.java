@@ -193,7 +193,7 @@ final class SemaphoreGrantPolicy implements LockGrantPolicy {
         var unused = requests.once(new Request.Write(exchange), requests.timeout());
     }
 
-    /** Turns one waiter into a holder. */
+    /** Acquires a semaphore permit for one waiting client, through transactions on the store. */
     private final class Exchange {
         final CompletableFuture<OptionalLong> token = new CompletableFuture<>();
 

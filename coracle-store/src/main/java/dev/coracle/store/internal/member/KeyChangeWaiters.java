@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyChangeWaiters {
     /**
-     * A listener that is notified once, when its wait ends. It is called on the applier thread or the timer thread, so
-     * it must pass any real work to another thread. If it throws on the applier thread, the member stops.
+     * A listener that is notified once, when its wait ends. It is called on the state machine's thread or the timer
+     * thread, so it must pass any real work to another thread. If it throws on the state machine's thread, the member
+     * stops.
      */
     interface Listener {
         /**

@@ -73,7 +73,8 @@ final class LeaseExpiryTracker {
     private final Map<Rank, NavigableSet<Note>> byDue = new EnumMap<>(Rank.class);
 
     /**
-     * The last store revision whose key changes have been scanned for new lock keys. Used only on the applier thread.
+     * The last store revision whose key changes have been scanned for new lock keys. Used only on the state machine's
+     * thread.
      */
     private long seenRevision;
 
@@ -156,7 +157,8 @@ final class LeaseExpiryTracker {
     }
 
     private void add(Note note) {
-        Long id = note.id; // Box now, so that no allocation fails between the updates.
+        // Box the ID first, so that boxing cannot run out of memory between the updates of the two collections.
+        Long id = note.id;
         ranked(note.rank).add(note);
         notes.put(id, note);
     }

@@ -31,7 +31,7 @@ public final class LocalWatchEventFeed {
 
     /**
      * The maximum number of past events that {@link #await} examines. The limit exists because that method holds this
-     * object's lock, which may block the applier thread.
+     * object's lock, which may block the state machine's thread.
      */
     private static final int MAX_COMPARED = 1024;
 
@@ -99,8 +99,8 @@ public final class LocalWatchEventFeed {
     /**
      * Registers a listener for the first event in a key range at or after the given revision.
      *
-     * @param listener called once, on the applier thread. Its argument is the last revision up to which the key range
-     *     had no event. If the listener throws, the member stops
+     * @param listener called once, on the state machine's thread. Its argument is the last revision up to which the key
+     *     range had no event. If the listener throws, the member stops
      * @return an action that unregisters the listener, or null if no listener was registered because a matching event
      *     may already exist
      */

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds keys in a lock's queue by the revision at which they were created, in logarithmic time. Thread-safe.
  *
- * <p>The index is a cache that only lookups maintain, so it costs the applier thread nothing. The first lookup in a
- * long queue sorts the queue. Each later lookup updates that order from the key changes since the previous lookup.
+ * <p>The index is a cache that only lookups maintain, so it costs the state machine's thread nothing. The first lookup
+ * in a long queue sorts the queue. Each later lookup updates that order from the key changes since the previous lookup.
  */
 public final class LockQueueIndex {
     /** The maximum length of a queue that is searched without an index. */
@@ -173,7 +173,7 @@ public final class LockQueueIndex {
         }
     }
 
-    /** Drops the indexes that are no longer used. */
+    /** Periodically drops the index of each lock queue that has not been used since the previous sweep. */
     synchronized void sweep(long nowNanos) {
         if (nowNanos - sweptNanos >= SWEEP_NANOS) {
             orders.values().removeIf(order -> !order.usedSinceSweep);

@@ -208,9 +208,9 @@ final class QueryWorker {
             try {
                 worker.execute(() -> run(step));
             } catch (Error error) {
-                // Ignore the error, and let the query time out. The caller may be the applier thread. Rethrowing would
-                // stop that thread, and failing the query here would make that thread do the work of encoding the
-                // response.
+                // Ignore the error, and let the query time out. The caller may be the state machine's thread.
+                // Rethrowing would stop that thread, and failing the query here would make that thread do the work of
+                // encoding the response.
                 queued.decrementAndGet();
             }
         }

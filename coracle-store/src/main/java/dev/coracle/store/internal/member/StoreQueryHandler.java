@@ -24,8 +24,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Serves queries from a member's state. Queries that take constant or logarithmic time run on the caller's thread,
- * which may be the applier thread. The rest run on three separate {@link QueryWorker}s, so that they do not delay each
- * other: one for slow reads, one for watches, and one for lock waiters.
+ * which may be the state machine's thread. The rest run on three separate {@link QueryWorker}s, so that they do not
+ * delay each other: one for slow reads, one for watches, and one for lock waiters.
  */
 public final class StoreQueryHandler {
     private static final int FAR_REVISIONS = 1000;

@@ -36,9 +36,9 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, S
     private final HeapAdmissionGate gate;
 
     /**
-     * The latest state of the store. The applier thread sets this field only after it has passed the new state to the
-     * waiting queries. This order ensures that the queries know the cluster ID before the store reports that it is
-     * ready.
+     * The latest state of the store. The state machine's thread sets this field only after it has passed the new state
+     * to the waiting queries. This order ensures that the queries know the cluster ID before the store reports that it
+     * is ready.
      */
     private volatile StoreState state = StoreState.empty();
 

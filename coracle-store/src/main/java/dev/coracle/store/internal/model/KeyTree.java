@@ -152,7 +152,8 @@ final class KeyTree {
         return splice(first, first + 2, joined.items.length > MAX_ITEMS ? joined.split() : parentOf(joined));
     }
 
-    @SuppressWarnings("ReferenceEquality") // Lets an equal but older key array be freed.
+    // Compares key arrays by identity, so that an equal but older array is replaced and can be garbage collected.
+    @SuppressWarnings("ReferenceEquality")
     private KeyTree replace(int place, byte[] key, Object item, int newSize) {
         Object[] newItems = items.clone();
         newItems[place] = item;

@@ -78,7 +78,8 @@ public final class RevisionHistory {
             padding = sum.padding();
         }
 
-        @SuppressWarnings("unchecked") // The constructor stores either one Event or a list of them.
+        // The cast is safe, because the constructor stores either one Event or a list of them.
+        @SuppressWarnings("unchecked")
         List<Event> events() {
             return events instanceof Event only ? List.of(only) : (List<Event>) events;
         }

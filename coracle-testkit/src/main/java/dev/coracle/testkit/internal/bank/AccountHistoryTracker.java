@@ -72,7 +72,7 @@ final class AccountHistoryTracker {
 
     /**
      * Maps each booking to the group in whose journal it first appeared. A restored or recovered group counts as a
-     * different group, with its own {@code Life}.
+     * different group, with its own {@code GroupIncarnation}.
      */
     private final Map<Booking, GroupIncarnation> authors = new LinkedHashMap<>();
 

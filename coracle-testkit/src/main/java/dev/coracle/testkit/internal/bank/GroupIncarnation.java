@@ -47,7 +47,7 @@ final class GroupIncarnation {
 
     boolean isDeleted;
 
-    /** The previous incarnation with this name, or null if the name was unused. */
+    /** The previous incarnation of the group with this name, or null if no group had the name before. */
     @Nullable
     GroupIncarnation predecessor;
 

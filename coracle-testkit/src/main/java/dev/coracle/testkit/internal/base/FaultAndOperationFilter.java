@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record FaultAndOperationFilter(
         @Nullable BitSet faults, @Nullable BitSet operations) {
-    /** The plan that includes all faults and all operations. */
+    /** The filter that lets all faults and all client operations take place. */
     public static final FaultAndOperationFilter ALL = new FaultAndOperationFilter(null, null);
 
     private static final int MAX_NUMBER = 1_000_000;

@@ -255,7 +255,7 @@ public abstract class RaftGroupTracker<C, R extends @Nullable Object> {
 
     /**
      * Makes an API call in the process on a host, and checks that the call's future completes within
-     * {@code Timing.REQUEST_TIMEOUT}.
+     * {@code SimulationTimeouts.REQUEST_TIMEOUT}.
      */
     public <T extends @Nullable Object> CompletableFuture<T> call(
             int host, String name, Supplier<CompletableFuture<T>> call) {

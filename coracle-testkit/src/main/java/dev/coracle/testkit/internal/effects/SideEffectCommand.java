@@ -45,7 +45,7 @@ public record SideEffectCommand(Kind kind, int subject, int sequence, int hops, 
 
     public static final Codec<SideEffectCommand> CODEC = Codec.of(SideEffectCommand::encode, SideEffectCommand::decode);
 
-    /** A command that has no effects. */
+    /** A command that has no side effects (events, messages and timers). */
     public static final SideEffectCommand NOTHING = new SideEffectCommand(Kind.WORK, 0, 0, 0, 0);
 
     /** Validates this command, and refuses half of the commands of kind {@code UNWANTED}. */

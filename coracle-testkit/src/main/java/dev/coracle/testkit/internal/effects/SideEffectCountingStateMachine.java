@@ -297,9 +297,9 @@ public class SideEffectCountingStateMachine implements StateMachine<SideEffectCo
     }
 
     /**
-     * A {@code Tally} that implements {@code DiskStateMachine} only so that the host treats its group as an on-disk
-     * one. The disk methods are never called, because the simulation wraps this state machine in another one that
-     * manages the files.
+     * A {@code SideEffectCountingStateMachine} that implements {@code DiskStateMachine} only so that the host treats
+     * its group as an on-disk one. The disk methods are never called, because the simulation wraps this state machine
+     * in another one that manages the files.
      */
     private static final class OnDisk extends Active implements DiskStateMachine<SideEffectCommand, Long> {
         OnDisk(Rules rules, int group) {

@@ -82,7 +82,7 @@ public final class LockHolderFaults {
             return;
         }
         // Inject CLOSE into a member or a remote client. Inject the other faults only into remote clients, because the
-        // class Nemesis already injects them into members.
+        // class RandomFaultInjector already injects them into members.
         List<StoreProcess> victims = fault == Fault.CLOSE ? storeProcesses.running() : storeProcesses.connected();
         if (victims.isEmpty()) {
             return;

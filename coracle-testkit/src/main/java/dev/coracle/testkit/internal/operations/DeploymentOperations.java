@@ -49,8 +49,8 @@ record DeploymentOperations(
     }
 
     /**
-     * Deploys a faulty release on one host, and then rolls it back. The release changes the effects of commands that
-     * are already in the log.
+     * Deploys a faulty release on one host, and then rolls it back. The release changes the side effects (events,
+     * messages and timers) of commands that are already in the log.
      */
     boolean deployMistake(int machine, SplittableRandom random) {
         return groups.withEverything(() -> {

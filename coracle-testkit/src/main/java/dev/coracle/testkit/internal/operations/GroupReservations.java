@@ -91,8 +91,8 @@ final class GroupReservations {
     }
 
     /**
-     * Runs {@code work} while holding the given claims. The claims are acquired atomically, so operators cannot
-     * deadlock.
+     * Runs {@code work} while holding the named exclusive locks. The locks are acquired atomically, so the simulated
+     * operators cannot deadlock.
      */
     <T> T with(List<String> claims, Supplier<T> work) {
         while (!maybeClaim(claims)) {

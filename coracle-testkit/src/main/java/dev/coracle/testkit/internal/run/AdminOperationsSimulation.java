@@ -22,8 +22,8 @@ import java.util.stream.IntStream;
 
 /**
  * A simulation run, for one seed, in which an operator performs the documented administrative operations while an
- * application is running. The operation numbers in a {@code Plan} refer to these administrative operations here, not to
- * client requests.
+ * application is running. The operation numbers in a {@code FaultAndOperationFilter} refer to these administrative
+ * operations here, not to client requests.
  */
 public final class AdminOperationsSimulation implements SeededSimulationRun {
     private static final int ROUNDS = 2;

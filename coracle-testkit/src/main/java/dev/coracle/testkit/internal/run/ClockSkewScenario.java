@@ -20,7 +20,7 @@ record ClockSkewScenario(OutboxClusterFixture shape, OutboxAndTimerWorkload load
     private static final Duration ERROR = Duration.ofDays(365);
 
     /**
-     * Runs the trial. Does nothing if any group has fewer than three running voters.
+     * Runs the scenario. Does nothing if any group has fewer than three running voters.
      *
      * @param meanwhile runs the client load for a while
      */

@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class FaultyReleaseScenario {
     /**
-     * How long the trial checks that the host stays unready. If a group is broken on all hosts, a starting host stops
-     * waiting for it after a timeout. This duration exceeds that timeout, to check that the host keeps waiting if the
-     * group works on other hosts.
+     * How long the scenario checks that the host stays unready. If a group is broken on all hosts, a starting host
+     * stops waiting for it after a timeout. This duration exceeds that timeout, to check that the host keeps waiting if
+     * the group works on other hosts.
      */
     private static final Duration LENGTH = SimulationTimeouts.REQUEST_TIMEOUT.multipliedBy(8);
 
@@ -36,7 +36,7 @@ final class FaultyReleaseScenario {
         }
     }
 
-    /** Runs the trial. Waits for the cluster to become healthy before and afterward. */
+    /** Runs the scenario. Waits for the cluster to become healthy before and afterward. */
     void run(MultiGroupCluster cluster, CommonSimulationSteps steps, SplittableRandom random) {
         SimulationEnvironment processes = cluster.processes();
         steps.recover(processes.time().plus(SimulationTimeouts.RECOVERY_LIMIT).toNanos());

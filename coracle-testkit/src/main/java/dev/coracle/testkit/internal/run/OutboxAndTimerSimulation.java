@@ -47,7 +47,10 @@ public final class OutboxAndTimerSimulation implements SeededSimulationRun {
     private static final long MEAN_PAUSE_NANOS = 25_000_000;
     private static final long MAX_SKEW_MILLIS = 2_000;
 
-    /** A small limit on the size of pending effects, which holds about twenty of them. */
+    /**
+     * A small limit on the size of pending side effects (events, messages and timers), which holds about twenty of
+     * them.
+     */
     private static final long TIGHT_BYTES = 3_000;
 
     private static final int FLOOD_MESSAGES = 40;
@@ -243,7 +246,10 @@ public final class OutboxAndTimerSimulation implements SeededSimulationRun {
         }
     }
 
-    /** Waits until all pending effects have been carried out, and then compares the members' states. */
+    /**
+     * Waits until all pending side effects (events, messages and timers) have been carried out, and then compares the
+     * members' states.
+     */
     private void settle() {
         long untilNanos =
                 processes.time().plus(SimulationTimeouts.RECOVERY_LIMIT).toNanos();

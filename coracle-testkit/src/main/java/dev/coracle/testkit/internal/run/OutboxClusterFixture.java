@@ -28,7 +28,9 @@ interface OutboxClusterFixture {
 
     SimulatedDeployment<?, ?> cluster();
 
-    /** Returns the run's Raft groups. A group's position in the list is its number in the run's {@code Layout}. */
+    /**
+     * Returns the run's Raft groups. A group's position in the list is its number in the run's {@code RaftGroupLayout}.
+     */
     List<? extends RaftGroupTracker<SideEffectCommand, Long>> groups();
 
     /** Returns the process in which the remote client runs. */
@@ -36,7 +38,10 @@ interface OutboxClusterFixture {
 
     RaftClient<SideEffectCommand, Long> client(int group);
 
-    /** Returns the administrative API for a group's effects. Its calls run in the remote client's process. */
+    /**
+     * Returns the administrative API for a group's side effects (events, messages and timers). Its calls run in the
+     * remote client's process.
+     */
     EffectsControl control(int group);
 
     /** Closes the remote clients, for example because a restore has replaced the cluster that they know. */

@@ -81,8 +81,8 @@ final class ReplicaPlacementScenario {
     private final Map<String, Integer> replicaCounts = new TreeMap<>();
 
     /**
-     * The name of the only group whose replication factor this trial may change. The change happens at most once. Each
-     * host picks up the new factor when it restarts, and {@code upgraded} lists the hosts that have done so.
+     * The name of the only group whose replication factor this scenario may change. The change happens at most once.
+     * Each host picks up the new factor when it restarts, and {@code upgraded} lists the hosts that have done so.
      */
     private String changing = "";
 
@@ -117,7 +117,7 @@ final class ReplicaPlacementScenario {
         return zones == 0 ? "host-" + host : "zone-" + host % zones;
     }
 
-    /** Configures a host for this trial. Called each time the host starts. */
+    /** Configures a host for this scenario. Called each time the host starts. */
     void configure(int host, RaftHostBuilder builder) {
         if (zones > 0) {
             builder.zone(zoneOf(host));
@@ -156,7 +156,7 @@ final class ReplicaPlacementScenario {
         return new Run(cluster, operator, steps, isInTrial);
     }
 
-    /** The execution of the placement trial on a running cluster. */
+    /** One execution of the replica placement scenario on a running cluster. */
     final class Run {
         private final MultiGroupCluster cluster;
         private final SimulationEnvironment processes;
@@ -500,7 +500,7 @@ final class ReplicaPlacementScenario {
             if (random.nextBoolean()) {
                 processes.runUntilDone(call("pauseMoves/0", HostClient::pauseMoves), CALL_LIMIT);
             }
-            // The trial reports a violation if too many replicas move after the faults have ended. The rollout
+            // The scenario reports a violation if too many replicas move after the faults have ended. The rollout
             // legitimately moves replicas, so reset the count.
             movesAfterFaults = 0;
             new SimulatedKubernetesRollout(cluster, steps, random).run();

@@ -27,8 +27,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens gateways that reach a hosted group through a client rather than through one of its replicas. A shard is
- * addressed by one of its keys.
+ * Creates request senders that reach a hosted group through a client rather than through one of its replicas. A shard
+ * is addressed by one of its keys.
  */
 final class RequestSenderFactory {
     /**
@@ -72,7 +72,8 @@ final class RequestSenderFactory {
         SimulationEnvironment processes = cluster.processes();
         return new PoisonRequestScenario.Senders<>() {
             @Override
-            @SuppressWarnings("unchecked") // C and R match the group's type.
+            // The cast is safe, because the group's type has the command type C and the result type R.
+            @SuppressWarnings("unchecked")
             public RaftClient<RequestIdEnvelope<C>, RequestIdEnvelope<R>> openClient(boolean repeatLostQueries) {
                 HostClient client = builder()
                         .repeatLostQueries(repeatLostQueries)
@@ -85,7 +86,8 @@ final class RequestSenderFactory {
             }
 
             @Override
-            @SuppressWarnings("unchecked") // C and R match the group's type.
+            // The cast is safe, because the group's type has the command type C and the result type R.
+            @SuppressWarnings("unchecked")
             public RaftClient<RequestIdEnvelope<C>, RequestIdEnvelope<R>> anyClient() {
                 int host = random.nextInt(processes.hosts());
                 if (group.member(host) == null || random.nextBoolean()) {
@@ -145,7 +147,8 @@ final class RequestSenderFactory {
                 : throughClient(group, timeout, random);
     }
 
-    @SuppressWarnings("unchecked") // C and R match the group's type.
+    // The cast is safe, because the group's type has the command type C and the result type R.
+    @SuppressWarnings("unchecked")
     private <C, R extends @Nullable Object> ClientRequestSender<C, R> throughClient(
             String group, Duration timeout, SplittableRandom random) {
         HostClient client = remote.get();
@@ -194,7 +197,8 @@ final class RequestSenderFactory {
         return slash < 0 ? group : group.substring(0, slash);
     }
 
-    @SuppressWarnings("unchecked") // C and R match the group's type.
+    // The cast is safe, because the group's type has the command type C and the result type R.
+    @SuppressWarnings("unchecked")
     private <C, R extends @Nullable Object> ClientRequestSender<C, R> throughHost(
             String group, int host, Duration timeout, SplittableRandom random) {
         RaftHostProcess process = Objects.requireNonNull(cluster.process(host));

@@ -37,7 +37,7 @@ final class StaleDnsScenario {
     }
 
     /**
-     * Runs the trial. Does nothing unless the cluster is healthy and has a leader and at least two other running
+     * Runs the scenario. Does nothing unless the cluster is healthy and has a leader and at least two other running
      * members.
      */
     void run(SimulatedOperator operator) {

@@ -58,7 +58,7 @@ final class StalledDiskScenario {
     }
 
     /**
-     * Runs the trial. Does nothing unless the cluster can spare a follower and {@code allowed} contains a fault that
+     * Runs the scenario. Does nothing unless the cluster can spare a follower and {@code allowed} contains a fault that
      * stalls a disk.
      */
     void run(Set<Fault> allowed) {

@@ -86,9 +86,9 @@ final class TenantLifecycleScenario {
     private boolean over;
 
     /**
-     * Whether a disk was damaged or a host was removed. If so, one of this trial's groups may have lost its majority.
-     * This trial creates its groups at run time, and the simulated operator preserves the majority only of groups that
-     * are declared at startup.
+     * Whether a disk was damaged or a host was removed. If so, one of this scenario's groups may have lost its
+     * majority. This scenario creates its groups at run time, and the simulated operator preserves the majority only of
+     * groups that are declared at startup.
      */
     private boolean mayHaveLostMajorities;
 
@@ -290,7 +290,7 @@ final class TenantLifecycleScenario {
     }
 
     /**
-     * Acts as an operator for one host, by finding this trial's replicas that have stopped there and trying to bring
+     * Acts as an operator for one host, by finding this scenario's replicas that have stopped there and trying to bring
      * them back.
      */
     private void tend(int host) {
@@ -438,8 +438,8 @@ final class TenantLifecycleScenario {
      * have lost its majority.
      */
     private Optional<TenantStateMachine.Answer> read(String name) {
-        // The groups FRAGILE and COPY are allowed not to respond. This trial may have broken the last healthy replica
-        // of FRAGILE. COPY may have lost its log in a failed restore.
+        // The groups FRAGILE and COPY are allowed not to respond. This scenario may have broken the last healthy
+        // replica of FRAGILE. COPY may have lost its log in a failed restore.
         boolean mustAnswer = !name.equals(FRAGILE) && !name.equals(COPY);
         List<CompletableFuture<String>> tries = new ArrayList<>();
         boolean ended = await(() -> {

@@ -47,7 +47,7 @@ final class MutualExclusionChecker {
      * The latest grant or renewal of a lease.
      *
      * @param index the log index of the command that granted or renewed the lease
-     * @param appliedNanos the time at which {@code Holds} first saw that this command had been applied
+     * @param appliedNanos the time at which {@code MutualExclusionChecker} first saw that this command had been applied
      */
     private record Renewal(long index, long appliedNanos) {}
 

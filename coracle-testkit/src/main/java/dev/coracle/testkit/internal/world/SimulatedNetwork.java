@@ -405,8 +405,8 @@ public final class SimulatedNetwork {
     }
 
     /**
-     * Adapts this network to the {@code Wires} interface, through which simulated RPCs resolve addresses and experience
-     * network faults.
+     * Adapts this network to the {@code SimulatedNetworkLinks} interface, through which simulated RPCs resolve
+     * addresses and experience network faults.
      */
     private final class CallWires implements SimulatedNetworkLinks {
         @Override

@@ -22,7 +22,10 @@ import org.jspecify.annotations.Nullable;
  * between two bundles, or between the partial replies to one bundle.
  */
 final class SimulatedRpcConnection implements OutgoingCalls.Link {
-    /** How long a thread takes to wake up, during which further requests can join a bundle. */
+    /**
+     * The simulated time that the sending thread takes to wake up. Requests made in that time are sent in the same
+     * batch.
+     */
     private static final long WAKE_NANOS = 20_000;
 
     private final EventQueue events;

@@ -24,7 +24,7 @@ public final class BatchResponseCollector {
     private final long firstNumber;
 
     /**
-     * How long a response may be delayed so that it can be sent together with others. The value is 0 if the bundle
+     * How long a response may be delayed so that it can be sent together with others. The value is 0 if the batch
      * contains requests for several Raft groups, because different groups may respond at very different times.
      */
     private final long holdNanos;
@@ -50,8 +50,8 @@ public final class BatchResponseCollector {
     private long heldSinceNanos;
 
     /**
-     * Whether at least one response to this bundle has been sent. The first response matters for flow control: the
-     * caller allows only a limited number of bundles that have had no response at all.
+     * Whether at least one response to this batch of requests has been sent. The first response matters for flow
+     * control: the caller allows only a limited number of batches that have had no response at all.
      */
     private boolean answered;
 
@@ -76,7 +76,7 @@ public final class BatchResponseCollector {
         expected.set(0, size);
     }
 
-    /** Adds the response to one of the bundle's requests. */
+    /** Adds the response to one request of the batch. */
     public void add(CallPart reply) {
         List<CallPart> due = List.of();
         boolean first;

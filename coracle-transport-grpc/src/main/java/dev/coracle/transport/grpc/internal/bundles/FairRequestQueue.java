@@ -34,12 +34,12 @@ final class FairRequestQueue {
      */
     private final Map<Long, Lane> lanes = new HashMap<>();
 
-    /** The non-empty lanes in round-robin order. The first is currently being served. */
+    /** The non-empty per-key queues (lanes) in round-robin order. The first is currently being served. */
     private final ArrayDeque<Lane> turns = new ArrayDeque<>();
 
     /**
-     * The lane to which the most recent request was added. Caching it avoids a map lookup and an allocation per request
-     * when all requests have the same key.
+     * The per-key queue to which the most recent request was added. Caching it avoids a map lookup and an allocation
+     * per request when all requests have the same key.
      */
     private @Nullable Lane latest;
 

@@ -264,8 +264,8 @@ public final class OutgoingCalls {
                     onFrameEnded);
             sent.put(frame.firstNumber, frame);
             requests = frame.fill(queue, isBundle ? maxBundleBytes : CallPart.FRAME_BYTES);
-            // Count the bundle as awaiting a response only if it is still in "sent". It has already been removed from
-            // there if all its requests have completed.
+            // Count the batch of requests as awaiting a response only if it is still in "sent". It has already been
+            // removed from there if all its requests have completed.
             if (isBundle && sent.containsKey(frame.firstNumber)) {
                 window.add(frame, requests);
             }
@@ -290,7 +290,7 @@ public final class OutgoingCalls {
         }
         boolean large = bundled.size() >= LARGE_BUNDLE || bundled.bytes() >= maxBundleBytes;
         boolean bundleDue = bundled.size() > 0 && (large || isWindowOpen(nowNanos));
-        // The queues take turns, so that neither can starve the other.
+        // Alternate between the queue of single requests and the queue of batched requests, so that neither starves.
         if (plain.size() > 0 && (lastWasBundle || !bundleDue)) {
             return plain;
         }

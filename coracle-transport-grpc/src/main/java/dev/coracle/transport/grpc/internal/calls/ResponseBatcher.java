@@ -94,14 +94,13 @@ public final class ResponseBatcher {
         }
     }
 
-    /** Whether the queue is empty. */
     boolean isEmpty() {
         synchronized (queue) {
             return queue.isEmpty();
         }
     }
 
-    /** Schedules the sending of queued parts if the connection is writable. */
+    /** Schedules the sending of the queued responses if the connection is writable. */
     void resume() {
         if (!sending.get() && !isEmpty() && isReady.getAsBoolean() && sending.compareAndSet(false, true)) {
             executor.execute(this::drain);

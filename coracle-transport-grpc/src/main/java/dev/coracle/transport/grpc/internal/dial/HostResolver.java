@@ -45,7 +45,8 @@ final class HostResolver extends NameResolver {
      * {@code address}. The name resolver is set only on this channel, because a globally registered resolver could
      * become the application's default and would leak this class loader.
      */
-    @SuppressWarnings("deprecation") // Avoiding nameResolverFactory() would require gRPC's global registry.
+    // Uses the deprecated nameResolverFactory(), because the alternative is to register the resolver globally.
+    @SuppressWarnings("deprecation")
     static NettyChannelBuilder channelTo(HostPort address, String location, ChannelCredentials credentials) {
         return NettyChannelBuilder.forTarget(SCHEME + ":///peer", credentials)
                 .nameResolverFactory(new NameResolver.Factory() {
@@ -80,7 +81,8 @@ final class HostResolver extends NameResolver {
         }
     }
 
-    @SuppressWarnings("deprecation") // Older gRPC versions lack the replacement for onResult().
+    // Uses the deprecated onResult(), because older gRPC versions lack its replacement.
+    @SuppressWarnings("deprecation")
     private void resolved(List<InetAddress> ips) {
         List<EquivalentAddressGroup> found = ips.isEmpty()
                 ? List.of(new EquivalentAddressGroup(InetSocketAddress.createUnresolved(location, address.port())))

@@ -46,7 +46,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     /** The first bytes that a client sends on a connection that carries RPC requests. */
     public static final byte[] CALLS = "Coracle\2".getBytes(StandardCharsets.US_ASCII);
 
-    /** The preface of a snapshot transfer. */
+    /** The bytes with which a client begins a connection that transfers a snapshot. */
     public static final byte[] SNAPSHOT = "Coracle\3".getBytes(StandardCharsets.US_ASCII);
 
     /** The frame type for an ordinary request or response message. */

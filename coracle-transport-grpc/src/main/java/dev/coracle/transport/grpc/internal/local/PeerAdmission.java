@@ -32,7 +32,7 @@ public final class PeerAdmission {
         this.config = config;
     }
 
-    /** Refuses a node from now on. */
+    /** Marks a node as removed from the cluster, so that its handshakes are refused from now on. */
     public void remove(long node) {
         removed.put(node, true);
     }

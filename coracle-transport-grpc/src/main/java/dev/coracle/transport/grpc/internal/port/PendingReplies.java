@@ -35,7 +35,6 @@ public final class PendingReplies {
         /** Passes the request to its handler again. */
         void retry();
 
-        /** Refuses the request. */
         void refuse();
     }
 

@@ -234,7 +234,7 @@ public final class ProtocolDetector {
 
         /** Returns the service whose connection preface matches the bytes received so far, or null if there is none. */
         private @Nullable FramedService matchService(ByteBuf in, @Nullable SslHandler tlsHandler) {
-            // On a TLS port, match a preface only in the decrypted bytes.
+            // A connection's first bytes select its service. On a TLS port, examine them only after they are decrypted.
             if ((tls == null) == (tlsHandler == null)) {
                 for (FramedService service : framed) {
                     if (matchesPrefix(in, service.preface())) {

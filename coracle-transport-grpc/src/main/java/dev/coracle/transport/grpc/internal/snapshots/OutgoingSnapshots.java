@@ -117,7 +117,6 @@ public final class OutgoingSnapshots {
         cancelIf(snapshot -> snapshot.group.equals(group), reason);
     }
 
-    /** Cancels all transfers. */
     public void cancelAll(String reason) {
         cancelIf(snapshot -> true, reason);
     }

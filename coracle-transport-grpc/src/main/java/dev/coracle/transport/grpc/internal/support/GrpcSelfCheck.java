@@ -75,7 +75,8 @@ final class GrpcSelfCheck {
      * @param withServer whether to test gRPC's server as well as its client. The server can be broken by incompatible
      *     libraries even if the client works
      */
-    @SuppressWarnings("deprecation") // DefaultEventLoopGroup's replacement is missing in Netty 4.1.
+    // Uses the deprecated DefaultEventLoopGroup, because Netty 4.1 lacks its replacement.
+    @SuppressWarnings("deprecation")
     static void run(boolean withServer, CompletableFuture<Void> outcome) throws IOException {
         EventLoopGroup loop = new DefaultEventLoopGroup(1, DaemonThreadFactory.named("coracle-grpc-check"));
         try {

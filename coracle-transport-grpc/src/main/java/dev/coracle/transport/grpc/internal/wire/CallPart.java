@@ -35,7 +35,7 @@ public record CallPart(
         byte[] payload,
         List<CallRequest> bundle,
         Runnable release) {
-    /** The size limit of a frame with more than one part. */
+    /** The maximum size of a frame that contains more than one request or response. */
     public static final int FRAME_BYTES = 48 << 10;
 
     /**
@@ -53,10 +53,10 @@ public record CallPart(
     /** A {@code release} callback that does nothing, for a part that has not reserved any memory. */
     public static final Runnable NO_RELEASE = () -> {};
 
-    /** An upper bound for the size of a part without its payload and text. */
+    /** An upper bound for the encoded size of a request or response, excluding its payload and its text. */
     public static final int OVERHEAD_BYTES = 40;
 
-    /** An upper bound for the number of parts in a frame. */
+    /** An upper bound for the number of requests or responses in a frame. */
     private static final int MAX_PARTS = FRAME_BYTES / OVERHEAD_BYTES;
 
     /** The most bytes that one {@code char} needs in UTF-8. */
@@ -113,7 +113,7 @@ public record CallPart(
         return code == Status.Code.OK.value();
     }
 
-    /** Checks whether this part, received from a caller, carries a bundle. */
+    /** Returns whether this message, received from a caller, carries a batch of requests. */
     public boolean isBundle() {
         return code == BUNDLE;
     }
@@ -166,7 +166,7 @@ public record CallPart(
         }
     };
 
-    /** The codec for all parts of one frame. */
+    /** The codec for the list of requests or responses in one frame. */
     public static final Codec<List<CallPart>> CODEC = new Codec<>(Presence.IMPLICIT) {
         @Override
         protected void write(List<CallPart> parts, ProtobufWriter out) throws IOException {
@@ -183,8 +183,8 @@ public record CallPart(
                     throw new CodecException("CallParts.part", 0, "more than " + MAX_PARTS + " in one frame");
                 } else if (number == 1) {
                     CallPart part = in.message(PART, "CallParts.part");
-                    // Allow only one bundle per frame, to bound memory use. A frame with many bundles of empty requests
-                    // would need ten times its size once decoded.
+                    // Allow only one batch of requests per frame, to bound memory use. A frame with many batches of
+                    // empty requests would need ten times its size once decoded.
                     if (!parts.isEmpty()
                             && !(part.bundle.isEmpty() && parts.get(0).bundle.isEmpty())) {
                         throw in.malformed("CallParts.part", "a bundle must be alone in its frame");

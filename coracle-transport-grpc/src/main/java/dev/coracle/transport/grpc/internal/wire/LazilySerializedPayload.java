@@ -8,10 +8,9 @@ import java.io.UncheckedIOException;
 
 /** An outgoing message that is serialised on demand, directly into the connection's buffers. */
 public interface LazilySerializedPayload {
-    /** A payload of zero bytes. */
     LazilySerializedPayload EMPTY = of(new byte[0]);
 
-    /** The exact number of bytes. */
+    /** Returns the exact size of the serialized payload, in bytes. */
     int size();
 
     /** Writes exactly {@link #size} bytes. */

@@ -16,7 +16,7 @@ import java.util.List;
  * once. The order of the requests is preserved.
  */
 public final class RequestBatchCodec {
-    /** The maximum number of requests in one bundle. */
+    /** The maximum number of requests in one batch. */
     public static final int MAX_REQUESTS = 1024;
 
     private record Request(int kind, Bytes payload) {}
