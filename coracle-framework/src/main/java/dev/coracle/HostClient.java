@@ -202,7 +202,7 @@ public final class HostClient implements AutoCloseable {
     private final PlacementClient placement;
     private final Supplier<Long> nonces;
     private final World world;
-    private final Map<String, KnownShards> knownShards = new ConcurrentHashMap<>();
+    private final Map<String, CachedShardClients> knownShards = new ConcurrentHashMap<>();
 
     private HostClient(Builder builder, World world) {
         Caller caller = world.networks().caller(builder.credentials, ApplicationKindCompatibility.HOST);
@@ -252,7 +252,7 @@ public final class HostClient implements AutoCloseable {
      */
     @SuppressWarnings("unchecked") // The cast is safe, because the cached shards have the same group type.
     public <C, R extends @Nullable Object> Shards<C, R> shards(String name, GroupType<C, R, ?> type) {
-        KnownShards known = knownShards.get(name);
+        CachedShardClients known = knownShards.get(name);
         if (known != null && known.isDeleted().getAsBoolean()) {
             // At least one of the cached shards has been deleted. Shards are deleted together, so remove them all from
             // the cache.
@@ -268,7 +268,8 @@ public final class HostClient implements AutoCloseable {
             return clientOf(way, type);
         });
         knownShards.put(
-                name, new KnownShards(type, shards, () -> ways.stream().anyMatch(GroupRouteCache.Group::isDeleted)));
+                name,
+                new CachedShardClients(type, shards, () -> ways.stream().anyMatch(GroupRouteCache.Group::isDeleted)));
         return shards;
     }
 

@@ -61,7 +61,7 @@ public final class RaftHost implements AutoCloseable {
     private final World world;
 
     /** The clients of each set of shards by name, created on first use. */
-    private final Map<String, KnownShards> shards = new ConcurrentHashMap<>();
+    private final Map<String, CachedShardClients> shards = new ConcurrentHashMap<>();
 
     RaftHost(RunningHost host, Raft<?, ?, ?> root, GroupDeclarations declarations, World world) {
         this.world = world;
@@ -110,7 +110,7 @@ public final class RaftHost implements AutoCloseable {
                     "shards: \"" + name + "\" is not declared as a set of shards; this host declares " + declarations);
         }
         requireType(name, declared.type().name(), type);
-        KnownShards known = shards.get(name);
+        CachedShardClients known = shards.get(name);
         if (known == null || known.isDeleted().getAsBoolean()) {
             // Look up the shards' lifecycle managers before creating the clients. A manager reports whether its shard
             // has been deleted. With the opposite order, a shard could be deleted and re-created between the two steps.
@@ -119,7 +119,7 @@ public final class RaftHost implements AutoCloseable {
             List<ReplicaLifecycleManager> slots = GroupNames.ofSet(name, declared.shards()).stream()
                     .map(this::slot)
                     .toList();
-            known = new KnownShards(
+            known = new CachedShardClients(
                     type,
                     new Shards<>(name, declared.shards(), group -> client(group, type)),
                     () -> slots.stream().anyMatch(ReplicaLifecycleManager::isDeleted));

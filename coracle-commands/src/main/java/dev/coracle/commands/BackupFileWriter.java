@@ -98,7 +98,7 @@ final class BackupFileWriter {
             throw new IOException(
                     name + " has got no complete backup: " + out.failureOr(e).getMessage(), e);
         }
-        CommandAction.note(command, name + ": " + out.writtenBytes() + " bytes");
+        CliSubcommandBody.note(command, name + ": " + out.writtenBytes() + " bytes");
     }
 
     /**
@@ -148,7 +148,7 @@ final class BackupFileWriter {
                 if (!out.isIntactAndNotEmpty() || Phrase.GROUP_DOWN.begins(e.getMessage()) || attempt == attempts) {
                     throw out.failureOr(e);
                 }
-                CommandAction.note(command, "the backup begins again: " + e.getMessage());
+                CliSubcommandBody.note(command, "the backup begins again: " + e.getMessage());
             }
         }
     }

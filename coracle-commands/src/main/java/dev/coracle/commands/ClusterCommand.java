@@ -104,7 +104,7 @@ public final class ClusterCommand implements Runnable {
                     Path file,
             @ArgGroup(multiplicity = "1") Origin origin,
             @Mixin BackupOptions options) {
-        return CommandAction.run(spec, () -> {
+        return CliSubcommandBody.run(spec, () -> {
             new BackupFileWriter(spec, out -> origin.backup(out, options)).write(file, origin.directories.isEmpty());
             return ExitCode.OK;
         });
@@ -205,7 +205,7 @@ public final class ClusterCommand implements Runnable {
                     }
                 }
                 hosts.backupMatching(options::wants, out)
-                        .forEach(warning -> CommandAction.note(
+                        .forEach(warning -> CliSubcommandBody.note(
                                 options.command, "warning: " + GroupStatusFormatter.visible(warning)));
             }
         }
@@ -278,7 +278,7 @@ public final class ClusterCommand implements Runnable {
                                     "For hosts: leaves the groups to restore-groups, and refuses their requests until then.")
                     boolean withoutGroups,
             @Mixin ResumePublishingOptions options) {
-        return CommandAction.run(spec, () -> {
+        return CliSubcommandBody.run(spec, () -> {
             if (withoutGroups && (options.publishes() || options.revisions() == StoreRevisions.SMALL)) {
                 throw new IllegalArgumentException(
                         "--without-groups: give --publish and --small-revisions to restore-groups instead");
@@ -340,7 +340,7 @@ public final class ClusterCommand implements Runnable {
             @Parameters(paramLabel = "DIR", description = "The member's data directory.") Path directory,
             @Option(names = "--yes", description = "Does not ask; needed where nobody can answer.") boolean yes,
             @Mixin ResumePublishingOptions options) {
-        return CommandAction.run(spec, () -> {
+        return CliSubcommandBody.run(spec, () -> {
             beginWith(directory, yes, options);
             return ExitCode.OK;
         });

@@ -73,7 +73,7 @@ public final class DescribeCommand implements Runnable {
                         from,
                         to == null ? Long.MAX_VALUE : to,
                         spec.commandLine().getOut(),
-                        note -> CommandAction.note(spec, note));
+                        note -> CliSubcommandBody.note(spec, note));
     }
 
     @Command(
@@ -98,7 +98,7 @@ public final class DescribeCommand implements Runnable {
                         directory,
                         new Inspector.Format(raw, json),
                         spec.commandLine().getOut(),
-                        note -> CommandAction.note(spec, note));
+                        note -> CliSubcommandBody.note(spec, note));
     }
 
     private Inspector<?> inspectorOf(@Nullable String group) {
@@ -121,7 +121,7 @@ public final class DescribeCommand implements Runnable {
             @Parameters(paramLabel = "HOST:PORT", description = "The node's Raft address.") String address,
             @Option(names = "--json", description = "Prints the JSON object that the node has sent.") boolean json,
             @Mixin TlsOptions tls) {
-        return CommandAction.run(spec, () -> {
+        return CliSubcommandBody.run(spec, () -> {
             String answer = NodeDebugStateFetcher.ask(address, tls.credentials());
             spec.commandLine().getOut().println(json ? answer : NodeDebugStateFetcher.text(answer));
             return ExitCode.OK;

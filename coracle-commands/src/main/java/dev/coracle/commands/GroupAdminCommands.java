@@ -43,7 +43,7 @@ final class GroupAdminCommands {
 
         @Override
         public final Integer call() {
-            return CommandAction.run(spec, () -> {
+            return CliSubcommandBody.run(spec, () -> {
                 if (timeout.isZero()) {
                     throw new IllegalArgumentException("--timeout: 0 must be greater than 0");
                 }

@@ -52,7 +52,7 @@ final class MembershipCommands {
 
         @Override
         public final Integer call() {
-            return CommandAction.run(
+            return CliSubcommandBody.run(
                     spec,
                     () -> cluster.run(client -> run(client, spec.commandLine().getOut())));
         }

@@ -67,7 +67,7 @@ public final class WalCommand implements Runnable {
                             arity = "0..1",
                             description = "The snapshots; default: those of a data directory, none for a log.")
                     Path snapshots) {
-        return CommandAction.run(spec, () -> {
+        return CliSubcommandBody.run(spec, () -> {
             if (isHost(directory)) {
                 throw new ParameterException(
                         spec.commandLine(),
@@ -81,7 +81,7 @@ public final class WalCommand implements Runnable {
                 log = found.get().log();
                 first = found.get().hasSnapshots() ? found.get().snapshots() : null;
             }
-            return WalDump.print(disk, log, first, System.out, text -> CommandAction.note(spec, text))
+            return WalDump.print(disk, log, first, System.out, text -> CliSubcommandBody.note(spec, text))
                     .exitStatus();
         });
     }
@@ -132,7 +132,7 @@ public final class WalCommand implements Runnable {
                     boolean wipe,
             @Option(names = "--yes", description = "Does not ask; needed where nobody can answer.") boolean yes,
             @Option(names = "--force", description = "Also if the log is sound, or cannot be read.") boolean force) {
-        return CommandAction.run(spec, () -> repairOrExplain(directory, wipe, yes, force));
+        return CliSubcommandBody.run(spec, () -> repairOrExplain(directory, wipe, yes, force));
     }
 
     private int repairOrExplain(Path directory, boolean wipe, boolean yes, boolean force)

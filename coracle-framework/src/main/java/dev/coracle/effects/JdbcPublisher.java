@@ -44,10 +44,10 @@ public final class JdbcPublisher<T> implements Publisher<T> {
     }
 
     private final DataSource database;
-    private final SourceTable sources;
+    private final LastPublishedEventTable sources;
     private final Writer<T> writer;
 
-    private JdbcPublisher(DataSource database, SourceTable sources, Writer<T> writer) {
+    private JdbcPublisher(DataSource database, LastPublishedEventTable sources, Writer<T> writer) {
         this.database = Objects.requireNonNull(database, "database");
         this.sources = sources;
         this.writer = Objects.requireNonNull(writer, "writer");
@@ -60,7 +60,7 @@ public final class JdbcPublisher<T> implements Publisher<T> {
      * @param table the unquoted, optionally schema-qualified name of the table that stores the topic's last event IDs
      */
     public static <T> JdbcPublisher<T> of(DataSource database, Topic<T> topic, String table, Writer<T> writer) {
-        return new JdbcPublisher<>(database, new SourceTable(table, topic.name()), writer);
+        return new JdbcPublisher<>(database, new LastPublishedEventTable(table, topic.name()), writer);
     }
 
     /**
@@ -77,7 +77,12 @@ public final class JdbcPublisher<T> implements Publisher<T> {
     public static <T> void store(
             Connection connection, Topic<T> topic, String table, List<Event<T>> events, Writer<T> writer)
             throws SQLException {
-        transact(connection, connection.getAutoCommit(), new SourceTable(table, topic.name()), events, writer);
+        transact(
+                connection,
+                connection.getAutoCommit(),
+                new LastPublishedEventTable(table, topic.name()),
+                events,
+                writer);
     }
 
     @Override
@@ -89,7 +94,11 @@ public final class JdbcPublisher<T> implements Publisher<T> {
     }
 
     private static <T> void transact(
-            Connection connection, boolean commits, SourceTable sources, List<Event<T>> events, Writer<T> writer)
+            Connection connection,
+            boolean commits,
+            LastPublishedEventTable sources,
+            List<Event<T>> events,
+            Writer<T> writer)
             throws SQLException {
         boolean autoCommit = connection.getAutoCommit();
         try {
@@ -116,8 +125,9 @@ public final class JdbcPublisher<T> implements Publisher<T> {
     }
 
     private static <T> void writeNew(
-            Connection connection, SourceTable sources, List<Event<T>> events, Writer<T> writer) throws SQLException {
-        SourceTable.Row row = sources.lock(connection, events.get(0).source());
+            Connection connection, LastPublishedEventTable sources, List<Event<T>> events, Writer<T> writer)
+            throws SQLException {
+        LastPublishedEventTable.Row row = sources.lock(connection, events.get(0).source());
         EffectId last = row.lastId();
         List<Event<T>> fresh = new ArrayList<>();
         for (Event<T> event : events) {

@@ -2,7 +2,7 @@ package dev.coracle.race;
 
 import dev.coracle.benchmarks.MachineDescription;
 import dev.coracle.race.effects.OutboxBenchmarkCommand;
-import dev.coracle.race.entities.EntitiesRaceCommand;
+import dev.coracle.race.entities.EntityBenchmarkCommand;
 import dev.coracle.race.groups.MultiGroupBenchmarkCommand;
 import dev.coracle.race.store.StoreBenchmarkCommand;
 import java.io.IOException;
@@ -23,7 +23,7 @@ import picocli.CommandLine.Spec;
             StoreBenchmarkCommand.class,
             MultiGroupBenchmarkCommand.class,
             OutboxBenchmarkCommand.class,
-            EntitiesRaceCommand.class
+            EntityBenchmarkCommand.class
         },
         description = {
             "Measures Coracle and other implementations of Raft under the same load on this machine.",
@@ -72,8 +72,8 @@ final class BenchmarkCommand implements Callable<Integer> {
                         OutboxBenchmarkCommand.Part.class,
                         title -> EnumDisplayNames.parse(OutboxBenchmarkCommand.Part.class, title))
                 .registerConverter(
-                        EntitiesRaceCommand.Part.class,
-                        title -> EnumDisplayNames.parse(EntitiesRaceCommand.Part.class, title))
+                        EntityBenchmarkCommand.Part.class,
+                        title -> EnumDisplayNames.parse(EntityBenchmarkCommand.Part.class, title))
                 .registerConverter(
                         AeronIdleStrategy.class, title -> EnumDisplayNames.parse(AeronIdleStrategy.class, title));
     }

@@ -87,7 +87,7 @@ class HostActuatorAutoConfiguration {
         }
 
         @Bean
-        RaftMetrics coracleMetrics(RaftHost host, HostObserver observer, ObjectProvider<StoreMember> store) {
+        RaftMetrics coracleMetrics(RaftHost host, HostObserver observer, ObjectProvider<StoreMemberHolder> store) {
             boolean hasSeparateStore = store.stream().anyMatch(member -> member.raft() != null);
             return new RaftMetrics(
                     host,

@@ -123,7 +123,7 @@ class RaftActuatorAutoConfiguration {
 
         @Bean
         RaftMetrics coracleMetrics(
-                Raft<?, ?, ?> raft, MemberObserver coracleMemberObserver, ObjectProvider<StoreMember> store) {
+                Raft<?, ?, ?> raft, MemberObserver coracleMemberObserver, ObjectProvider<StoreMemberHolder> store) {
             // If the process also runs a store member, tag the application's meters too, because Prometheus requires
             // the same tag keys on all meters with the same name.
             boolean hasTwoGroups = store.stream().anyMatch(member -> member.raft() != null);

@@ -43,8 +43,8 @@ class StoreActuatorAutoConfiguration {
     }
 
     @Bean
-    StoreMember coracleStoreMember(Store store, ObjectProvider<RaftHost> hosts) {
-        return new StoreMember(
+    StoreMemberHolder coracleStoreMember(Store store, ObjectProvider<RaftHost> hosts) {
+        return new StoreMemberHolder(
                 store.member()
                         .filter(member -> hosts.stream()
                                 .noneMatch(host -> host.raftAddress().equals(member.raftAddress())))
@@ -54,7 +54,7 @@ class StoreActuatorAutoConfiguration {
 
     @Bean
     LivenessReporter coracleStoreLiveness(
-            StoreMember member,
+            StoreMemberHolder member,
             ApplicationEventPublisher events,
             ObjectProvider<ApplicationAvailability> availability,
             Environment environment) {
@@ -76,7 +76,7 @@ class StoreActuatorAutoConfiguration {
         @Bean
         StoreStatusPageSupplier coracleStorePage(
                 Store store,
-                StoreMember member,
+                StoreMemberHolder member,
                 ObjectProvider<StoreObserver> observer,
                 ObjectProvider<RaftHost> hosts,
                 ObjectProvider<HostObserver> hostObserver) {
@@ -110,7 +110,7 @@ class StoreActuatorAutoConfiguration {
     static class Boot3Health {
         @Bean(INDICATOR_BEAN)
         @ConditionalOnMissingBean(name = INDICATOR_BEAN)
-        HealthIndicator indicator(StoreMember member) {
+        HealthIndicator indicator(StoreMemberHolder member) {
             return () -> RaftActuatorAutoConfiguration.Boot3Health.convert(member.health());
         }
     }
@@ -122,7 +122,7 @@ class StoreActuatorAutoConfiguration {
     static class Boot4Health {
         @Bean(INDICATOR_BEAN)
         @ConditionalOnMissingBean(name = INDICATOR_BEAN)
-        org.springframework.boot.health.contributor.HealthIndicator indicator(StoreMember member) {
+        org.springframework.boot.health.contributor.HealthIndicator indicator(StoreMemberHolder member) {
             return () -> RaftActuatorAutoConfiguration.Boot4Health.convert(member.health());
         }
     }
@@ -144,7 +144,7 @@ class StoreActuatorAutoConfiguration {
 
         @Bean
         MeterBinder coracleStoreMemberMetrics(
-                StoreMember member, StoreObserver observer, ObjectProvider<HostObserver> host) {
+                StoreMemberHolder member, StoreObserver observer, ObjectProvider<HostObserver> host) {
             Raft<?, ?, ?> raft = member.raft();
             return raft == null
                     ? registry -> {}

@@ -158,7 +158,9 @@ class StoreAutoConfigurationTest {
                         Store connected = second.getBean(Store.class);
                         assertThat(connected.member()).isEmpty();
                         assertThat(connected.counter("a").add(2)).isEqualTo(42);
-                        assertThat(second.getBean(StoreMember.class).health().isUp())
+                        assertThat(second.getBean(StoreMemberHolder.class)
+                                        .health()
+                                        .isUp())
                                 .isTrue();
                     });
         });

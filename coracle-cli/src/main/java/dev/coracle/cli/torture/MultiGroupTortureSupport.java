@@ -5,10 +5,10 @@ import dev.coracle.RaftException;
 import dev.coracle.cli.torture.ClusterTortureRun.Check;
 import dev.coracle.cli.torture.ExternalCommandRunner.ShellException;
 import dev.coracle.cli.torture.host.EntityBackedMap;
-import dev.coracle.cli.torture.host.HostProgram;
 import dev.coracle.cli.torture.host.ShardedMapClient;
 import dev.coracle.cli.torture.host.StorageEventLog;
 import dev.coracle.cli.torture.host.StorageEventLog.Event;
+import dev.coracle.cli.torture.host.TortureHostMain;
 import dev.coracle.commands.WalCommand;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -57,13 +57,13 @@ final class MultiGroupTortureSupport implements AutoCloseable {
      */
     List<String> memberOptions() {
         return List.of(
-                HostProgram.FOUNDERS,
+                TortureHostMain.FOUNDERS,
                 String.join(",", addresses()),
-                HostProgram.EVENTS,
+                TortureHostMain.EVENTS,
                 eventFile.toString(),
-                HostProgram.STATEMENT,
+                TortureHostMain.STATEMENT,
                 statement.toString(),
-                HostProgram.REPLICAS,
+                TortureHostMain.REPLICAS,
                 String.valueOf(options.hasMoves() ? ReplicaMoveWorkload.REPLICAS : 0),
                 "--on-disk=" + options.isOnDisk(),
                 "--hosts",

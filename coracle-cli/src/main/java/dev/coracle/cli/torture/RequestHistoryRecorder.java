@@ -1,6 +1,6 @@
 package dev.coracle.cli.torture;
 
-import dev.coracle.cli.torture.host.HostProgram;
+import dev.coracle.cli.torture.host.TortureHostMain;
 import dev.coracle.examples.demo.Web.Answer;
 import dev.coracle.testkit.history.History;
 import dev.coracle.testkit.history.KeyValueMap;
@@ -87,7 +87,7 @@ final class RequestHistoryRecorder {
      *     older data than an earlier read saw
      */
     synchronized Outcome wasReadStale(String client, String life, long key, long calledNanos, Answer answer) {
-        int mark = answer.text().lastIndexOf(HostProgram.BY_REPLICA);
+        int mark = answer.text().lastIndexOf(TortureHostMain.BY_REPLICA);
         int end = mark < 0 ? answer.text().length() : mark;
         int operation =
                 history.invokeStale(client, life + answer.text().substring(end), KeyValueMap.get(key), calledNanos);

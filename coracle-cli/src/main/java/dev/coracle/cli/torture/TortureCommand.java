@@ -3,8 +3,8 @@ package dev.coracle.cli.torture;
 import dev.coracle.cli.torture.ClusterTortureRun.Check;
 import dev.coracle.cli.torture.ClusterTortureRun.NotHereException;
 import dev.coracle.cli.torture.ExternalCommandRunner.ShellException;
-import dev.coracle.cli.torture.host.HostProgram;
 import dev.coracle.cli.torture.host.ShardedMapClient;
+import dev.coracle.cli.torture.host.TortureHostMain;
 import dev.coracle.examples.Folders;
 import dev.coracle.examples.ThisProgram;
 import dev.coracle.node.FileDisk;
@@ -218,7 +218,7 @@ public final class TortureCommand implements Callable<Integer> {
             }
             if (hostArguments != null) {
                 endWithInput(System.in, Thread.currentThread());
-                print(HostProgram.run(hostArguments, isOnDisk, hasEntities));
+                print(TortureHostMain.run(hostArguments, isOnDisk, hasEntities));
                 return CommandLine.ExitCode.SOFTWARE;
             }
             // Run the test in this process if it is already inside the private namespaces, or if namespaces are

@@ -5,7 +5,7 @@ import dev.coracle.StartException;
 import dev.coracle.StateMachine;
 import dev.coracle.World;
 import dev.coracle.node.StorageException;
-import dev.coracle.testkit.internal.operations.HostInfrastructure;
+import dev.coracle.testkit.internal.operations.TestClusterMachines;
 import dev.coracle.testsupport.Ports;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -24,7 +24,7 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /** Four hosts in this process, with real threads, files and sockets. */
-final class RealSite implements HostInfrastructure, AutoCloseable {
+final class RealSite implements TestClusterMachines, AutoCloseable {
     private static final int MACHINES = 4;
 
     private final Path root;

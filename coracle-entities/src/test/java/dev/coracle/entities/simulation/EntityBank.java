@@ -20,7 +20,7 @@ import dev.coracle.entities.internal.shard.ShardStateMachine;
 import dev.coracle.testkit.internal.operations.AdminOperationListener;
 import dev.coracle.testkit.internal.operations.ApplicationRelease;
 import dev.coracle.testkit.internal.operations.ApplicationUnderTest;
-import dev.coracle.testkit.internal.operations.HostInfrastructure;
+import dev.coracle.testkit.internal.operations.TestClusterMachines;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -46,7 +46,7 @@ public final class EntityBank implements ApplicationUnderTest {
 
     private record Handles(Entities<Account> accounts, EntityAdmin admin) {}
 
-    private final HostInfrastructure site;
+    private final TestClusterMachines site;
     private final Machines shards;
     private final Random chance;
     private final boolean isTight;
@@ -64,7 +64,7 @@ public final class EntityBank implements ApplicationUnderTest {
     private volatile boolean declaresCards = true;
 
     /** @param seen gets the names of the cases that have occurred */
-    public EntityBank(HostInfrastructure site, Machines shards, SplittableRandom random, Set<String> seen) {
+    public EntityBank(TestClusterMachines site, Machines shards, SplittableRandom random, Set<String> seen) {
         this.site = site;
         this.shards = shards;
         chance = new Random(random.nextLong());

@@ -24,7 +24,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the parts of one {@link ConsistentBackup}. A part is one group's snapshot and log, which a host keeps
+ * Tracks the parts of one {@link ConsistentBackupWriter}. A part is one group's snapshot and log, which a host keeps
  * available until they are downloaded. A part that fails is discarded, and can be requested again.
  */
 final class BackupPartTracker implements AutoCloseable {

@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The interface through which a {@link ConsistentBackup} calls the hosts. In a simulation, waiting for the returned
+ * The interface through which a {@link ConsistentBackupWriter} calls the hosts. In a simulation, waiting for the returned
  * futures advances simulated time.
  */
 public interface BackupSourceClient {

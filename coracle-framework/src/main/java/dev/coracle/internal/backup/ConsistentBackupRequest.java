@@ -6,7 +6,7 @@ import dev.coracle.internal.bytes.ByteWriter;
 import java.util.stream.Stream;
 
 /**
- * A request for a host to perform one step of a {@link ConsistentBackup}.
+ * A request for a host to perform one step of a {@link ConsistentBackupWriter}.
  *
  * @param backup a number that identifies the backup. The client chooses it, and uses it in all steps
  * @param group the group's name, or empty for steps that concern all groups

@@ -32,7 +32,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The host side of a {@link ConsistentBackup}: holds each group's snapshot and log entries open, and sends them on
+ * The host side of a {@link ConsistentBackupWriter}: holds each group's snapshot and log entries open, and sends them on
  * request. A backup expires after a minute without a request. Thread-safe.
  */
 public final class ConsistentBackupSender implements AutoCloseable {

@@ -19,7 +19,7 @@ import java.util.Objects;
 import java.util.function.Supplier;
 
 /**
- * The components of one replica that a {@link ConsistentBackup} uses to read the replica's snapshot and later log
+ * The components of one replica that a {@link ConsistentBackupWriter} uses to read the replica's snapshot and later log
  * entries. Thread-safe.
  *
  * @param required supplies the minimum version that all hosts must run. The group's own log may not record this version

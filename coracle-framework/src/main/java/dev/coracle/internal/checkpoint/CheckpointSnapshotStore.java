@@ -82,7 +82,8 @@ public final class CheckpointSnapshotStore implements SnapshotStore {
     public Sink create(long group, SnapshotMetadata metadata) throws StorageException {
         Sink snap = snapshots.create(group, metadata);
         return whole
-                ? new CheckpointSink(snap, checkpoints.hold(metadata.index()), syncer, checkpoints::onLackOfRoom)
+                ? new ReceivedCheckpointWriter(
+                        snap, checkpoints.hold(metadata.index()), syncer, checkpoints::onLackOfRoom)
                 : snap;
     }
 

@@ -7,7 +7,7 @@ import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.request.LeaderRequestRouter;
-import dev.coracle.internal.request.RequestOrigin;
+import dev.coracle.internal.request.RequestEntryPoint;
 import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.ResultDecoder;
 import dev.coracle.internal.route.LeaderLocator;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * The common implementation of the clients that run outside the cluster. It tracks the cluster's ID, the connections to
  * the cluster's members, and how to reach the leader. Thread-safe.
  */
-public final class ClientRequestRouteProvider implements RequestOrigin {
+public final class ClientRequestRouteProvider implements RequestEntryPoint {
     /**
      * The timeout of the first attempt of an idempotent request. If the member is unresponsive for this long, the
      * request is retried.

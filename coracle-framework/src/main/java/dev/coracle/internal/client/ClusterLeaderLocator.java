@@ -9,7 +9,7 @@ import dev.coracle.internal.route.LeaderLocator;
 import dev.coracle.internal.route.MonitoredPeer;
 import dev.coracle.internal.route.MonitoredPeerRegistry;
 import dev.coracle.internal.route.RequestDestination;
-import dev.coracle.internal.route.TargetMember;
+import dev.coracle.internal.route.RequestTargetMember;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.rpc.StaggeredFailoverCaller;
@@ -201,7 +201,7 @@ final class ClusterLeaderLocator implements LeaderLocator {
         }
 
         @Override
-        public TargetMember target() {
+        public RequestTargetMember target() {
             return peer.root();
         }
 

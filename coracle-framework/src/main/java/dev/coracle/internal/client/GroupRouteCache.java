@@ -12,7 +12,7 @@ import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.PendingRequestTracker;
-import dev.coracle.internal.request.RequestOrigin;
+import dev.coracle.internal.request.RequestEntryPoint;
 import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.RequestTraceFactory;
 import dev.coracle.internal.request.ResultDecoder;
@@ -87,7 +87,7 @@ public final class GroupRouteCache {
     }
 
     private record Origin(LeaderRequestRouter route, ClientGroupLocator locator, CallbackDispatcher callbacks)
-            implements RequestOrigin {
+            implements RequestEntryPoint {
         @Override
         public <T extends @Nullable Object> RequestPromise<T> newPromise() {
             return callbacks.newPromise();

@@ -3,8 +3,8 @@ package dev.coracle.internal.client;
 import dev.coracle.Member;
 import dev.coracle.internal.backup.BackupGroupFilter;
 import dev.coracle.internal.backup.BackupSourceClient;
-import dev.coracle.internal.backup.ConsistentBackup;
 import dev.coracle.internal.backup.ConsistentBackupRequest;
+import dev.coracle.internal.backup.ConsistentBackupWriter;
 import dev.coracle.internal.backup.GroupCatalogueResponse;
 import dev.coracle.internal.backup.HostBackupHeader;
 import dev.coracle.internal.backup.SnapshotDownloadStream;
@@ -153,7 +153,7 @@ public final class HostBackupDownloader {
     public void write(BackupGroupFilter selection, OutputStream out) throws IOException {
         try {
             if (needsCut) {
-                new ConsistentBackup(new Remote(), catalogue, selection, number).write(out);
+                new ConsistentBackupWriter(new Remote(), catalogue, selection, number).write(out);
             } else {
                 selection.headOf(catalogue).write(this::fetchGroup, out);
             }
@@ -168,7 +168,7 @@ public final class HostBackupDownloader {
     public void writeGroup(String group, OutputStream out) throws IOException {
         try {
             if (needsCut && catalogue.group(group) != null) {
-                new ConsistentBackup(new Remote(), catalogue, BackupGroupFilter.of(List.of(group)), number)
+                new ConsistentBackupWriter(new Remote(), catalogue, BackupGroupFilter.of(List.of(group)), number)
                         .writeGroup(out);
             } else {
                 fetchGroup(group, out);

@@ -21,7 +21,7 @@ import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.client.ClientClusterMembershipTracker.MembersReply;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.request.PendingRequestTracker;
-import dev.coracle.internal.request.RequestOrigin;
+import dev.coracle.internal.request.RequestEntryPoint;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.HungSnapshotCaptureDetector;
@@ -80,7 +80,7 @@ public final class MemberAdminClient {
     private final ClientClusterMembershipTracker cluster;
     private final Caller caller;
     private final World.Worker worker;
-    private final RequestOrigin origin;
+    private final RequestEntryPoint origin;
     private final Duration timeout;
     private final AtomicLong numbers = new AtomicLong();
 
@@ -97,7 +97,7 @@ public final class MemberAdminClient {
             ClientClusterMembershipTracker cluster,
             Caller caller,
             World.Worker worker,
-            RequestOrigin origin,
+            RequestEntryPoint origin,
             Duration timeout) {
         this.cluster = cluster;
         this.caller = caller;

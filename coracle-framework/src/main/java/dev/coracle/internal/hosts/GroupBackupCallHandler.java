@@ -9,8 +9,8 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.hosts.replicas.LocalReplicaRegistry;
 import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
-import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.member.GroupMemberAssembler;
 import dev.coracle.internal.rpc.CallKind;
@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
 record GroupBackupCallHandler(
         DeferredRaftNodeReference root,
         GroupCatalogue catalogue,
-        ReplicaSet replicas,
+        LocalReplicaRegistry replicas,
         BackupSender sender,
         ConsistentBackupSender cuts,
         Clock clock) {

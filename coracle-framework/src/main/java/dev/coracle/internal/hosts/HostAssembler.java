@@ -18,8 +18,8 @@ import dev.coracle.internal.hosts.replicas.HeapGauge;
 import dev.coracle.internal.hosts.replicas.HostHealth;
 import dev.coracle.internal.hosts.replicas.HostWideReplicaStorage;
 import dev.coracle.internal.hosts.replicas.HostZoneAndCapacityReporter;
+import dev.coracle.internal.hosts.replicas.LocalReplicaRegistry;
 import dev.coracle.internal.hosts.replicas.ReplicaFactory;
-import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.replicas.ReplicaStatusCollector;
 import dev.coracle.internal.hosts.replicas.ReplicaStatusSample;
 import dev.coracle.internal.hosts.root.ReplacementHostReadinessGate;
@@ -87,7 +87,7 @@ final class HostAssembler implements HostStartupExtension {
             MemberThreadsAndListeners resources,
             DeferredNetworkReference network,
             ReplicaPlacementCoordinator placement,
-            ReplicaSet replicas,
+            LocalReplicaRegistry replicas,
             ReplicaStatusCollector reports,
             HostHealth health,
 
@@ -209,8 +209,8 @@ final class HostAssembler implements HostStartupExtension {
                 survey);
         ReplicaFactory factory = new ReplicaFactory(
                 settings, root, resources, network, placement, files, heap, pools, budgets, onReplicaStarted);
-        ReplicaSet replicas =
-                new ReplicaSet(root.node(), factory, files, declared, placement.editor(), placement::report);
+        LocalReplicaRegistry replicas =
+                new LocalReplicaRegistry(root.node(), factory, files, declared, placement.editor(), placement::report);
         ReplacementHostReadinessGate copies = new ReplacementHostReadinessGate(
                 settings.replaces,
                 root.replica()::membership,

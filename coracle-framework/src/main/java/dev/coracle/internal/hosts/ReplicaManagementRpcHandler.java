@@ -9,8 +9,8 @@ import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.hosts.replicas.LocalReplicaRegistry;
 import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
-import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.replicas.ReplicaStatusCollector;
 import dev.coracle.internal.hosts.replicas.ReplicaStatusSample;
 import dev.coracle.internal.hosts.root.LeaderBalancer;
@@ -47,7 +47,7 @@ final class ReplicaManagementRpcHandler {
     private final Supplier<GroupCatalogueState> catalogue;
     private final DeferredRaftNodeReference root;
     private final MembershipAndLeaderTracker hosts;
-    private final ReplicaSet replicas;
+    private final LocalReplicaRegistry replicas;
     private final ReplicaStatusCollector reports;
     private final LeaderBalancer balancer;
     private final Clock clock;
@@ -56,7 +56,7 @@ final class ReplicaManagementRpcHandler {
             Supplier<GroupCatalogueState> catalogue,
             DeferredRaftNodeReference root,
             MembershipAndLeaderTracker hosts,
-            ReplicaSet replicas,
+            LocalReplicaRegistry replicas,
             ReplicaStatusCollector reports,
             LeaderBalancer balancer,
             Clock clock) {

@@ -9,8 +9,8 @@ import dev.coracle.StopCheck;
 import dev.coracle.World;
 import dev.coracle.internal.application.ExceptionCatchingStorageObserver;
 import dev.coracle.internal.backup.BackupGroupFilter;
-import dev.coracle.internal.backup.ConsistentBackup;
 import dev.coracle.internal.backup.ConsistentBackupSender;
+import dev.coracle.internal.backup.ConsistentBackupWriter;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.GroupCatalogue;
@@ -19,8 +19,8 @@ import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.hosts.admin.GroupAdminOperations;
+import dev.coracle.internal.hosts.replicas.LocalReplicaRegistry;
 import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
-import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.replicas.ReplicaStatusCollector;
 import dev.coracle.internal.hosts.replicas.ReplicaStatusSample;
 import dev.coracle.internal.hosts.root.ReplicaPlacementCoordinator;
@@ -59,7 +59,7 @@ public final class RunningHost {
     private final GroupMemberAssembler<?, ?, ?> root;
     private final MemberThreadsAndListeners resources;
     private final ReplicaPlacementCoordinator placement;
-    private final ReplicaSet replicas;
+    private final LocalReplicaRegistry replicas;
     private final ReplicaStatusCollector reports;
     private final ConsistentBackupSender cuts;
     private final GroupAdminOperations admin;
@@ -175,7 +175,7 @@ public final class RunningHost {
         return root;
     }
 
-    public ReplicaSet replicas() {
+    public LocalReplicaRegistry replicas() {
         return replicas;
     }
 
@@ -196,7 +196,7 @@ public final class RunningHost {
      */
     public void backupAtOneMoment(GroupCatalogueState catalogue, BackupGroupFilter selection, OutputStream out)
             throws IOException, StorageException {
-        new ConsistentBackup(
+        new ConsistentBackupWriter(
                         new InProcessBackupSourceClient(
                                 root.requests(), root.node().id(), placement.editor(), cuts),
                         catalogue,

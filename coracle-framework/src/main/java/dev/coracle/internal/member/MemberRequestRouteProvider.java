@@ -7,7 +7,7 @@ import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.MembershipAndLeaderTracker;
 import dev.coracle.internal.request.LeaderRequestRouter;
-import dev.coracle.internal.request.RequestOrigin;
+import dev.coracle.internal.request.RequestEntryPoint;
 import dev.coracle.internal.status.MemberEventCounters;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +22,7 @@ record MemberRequestRouteProvider(
         MembershipAndLeaderTracker view,
         MemberEventCounters counters,
         boolean isHosted)
-        implements RequestOrigin {
+        implements RequestEntryPoint {
     @Override
     public <T extends @Nullable Object> RequestPromise<T> newPromise() {
         return callbacks.newPromise();

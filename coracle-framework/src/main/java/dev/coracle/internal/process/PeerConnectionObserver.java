@@ -8,7 +8,7 @@ import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.membership.MemberRemovalHandler;
 import dev.coracle.internal.state.ReplicatedState;
-import dev.coracle.internal.version.MemberVersions;
+import dev.coracle.internal.version.MemberVersionTracker;
 import dev.coracle.node.StorageException;
 import dev.coracle.transport.grpc.Handshake;
 import dev.coracle.transport.grpc.RefusalCode;
@@ -19,7 +19,7 @@ final class PeerConnectionObserver implements TransportListener {
     private final ReplicatedState<?, ?> replica;
     private final MemberAddressTracker contacts;
     private final CopiedDirectoryDetector copies;
-    private final MemberVersions versions;
+    private final MemberVersionTracker versions;
     private final DuplicateClusterDetector founderCheck;
     private final MemberRemovalHandler departure;
     private final MemberLifecycle lifecycle;
@@ -29,7 +29,7 @@ final class PeerConnectionObserver implements TransportListener {
             ReplicatedState<?, ?> replica,
             MemberAddressTracker contacts,
             CopiedDirectoryDetector copies,
-            MemberVersions versions,
+            MemberVersionTracker versions,
             DuplicateClusterDetector founderCheck,
             MemberRemovalHandler departure,
             MemberLifecycle lifecycle,

@@ -63,7 +63,7 @@ import dev.coracle.internal.version.ClusterMinimumVersionRaiser;
 import dev.coracle.internal.version.DataDirectoryDowngradeGuard;
 import dev.coracle.internal.version.MemberVersionProvider;
 import dev.coracle.internal.version.MemberVersionRpc;
-import dev.coracle.internal.version.MemberVersions;
+import dev.coracle.internal.version.MemberVersionTracker;
 import dev.coracle.internal.version.RaiseMinimumVersionTask;
 import dev.coracle.internal.world.BlockingWaitUtils;
 import dev.coracle.node.Disk;
@@ -100,7 +100,7 @@ public final class ServerProcessAssembler<C, R extends @Nullable Object, S exten
     private final DeferredNetworkReference network = new DeferredNetworkReference();
     private final MemberAddressTracker contacts;
     private final DataDirectoryDowngradeGuard floor;
-    private final MemberVersions versions;
+    private final MemberVersionTracker versions;
     private final DuplicateClusterDetector founderCheck;
     private final MembershipFileWriter recorder;
     private final RootMembershipProtocol protocol;
@@ -220,7 +220,7 @@ public final class ServerProcessAssembler<C, R extends @Nullable Object, S exten
         contacts = new MemberAddressTracker(node, this::membership, directory, hints, network, worker, timing);
         MemberVersionRpc versionCall = new MemberVersionRpc(network, timer, timing);
         floor = new DataDirectoryDowngradeGuard(settings.version(), directory, this::membership, versionCall, worker);
-        versions = new MemberVersions(
+        versions = new MemberVersionTracker(
                 settings, node, this::membership, directory, contacts, versionCall, worker, timer, timing);
         founderCheck = new DuplicateClusterDetector(
                 settings, directory, world.clock(), worker, node::hasReplayed, this::wasAlwaysAlone, lifecycle::stop);

@@ -32,7 +32,7 @@ public final class PendingRequestTracker {
     /** Timeouts are capped at this value, so that deadline arithmetic cannot overflow. */
     public static final Duration MAX_TIMEOUT = Duration.ofDays(365);
 
-    private final RequestOrigin origin;
+    private final RequestEntryPoint origin;
     private final long maxPendingBytes;
     private final ByteBudget.Share share;
     private final Duration timeout;
@@ -43,7 +43,7 @@ public final class PendingRequestTracker {
 
     private final AtomicLong pendingBytes = new AtomicLong();
 
-    public PendingRequestTracker(RequestOrigin origin, long maxPendingBytes, Duration timeout) {
+    public PendingRequestTracker(RequestEntryPoint origin, long maxPendingBytes, Duration timeout) {
         this(origin, maxPendingBytes, ByteBudget.Share.UNLIMITED, timeout, RequestTraceFactory.NONE);
     }
 
@@ -52,7 +52,7 @@ public final class PendingRequestTracker {
      * a shared memory budget.
      */
     public PendingRequestTracker(
-            RequestOrigin origin,
+            RequestEntryPoint origin,
             long maxPendingBytes,
             ByteBudget.Share share,
             Duration timeout,

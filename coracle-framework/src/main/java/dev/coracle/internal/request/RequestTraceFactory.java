@@ -45,7 +45,7 @@ public record RequestTraceFactory(@Nullable RequestObserver observer, String gro
          * {@code origin} currently knows. This is the case for local reads, and for commands that were waiting for an
          * election.
          */
-        void end(String outcome, RequestOrigin origin) {
+        void end(String outcome, RequestEntryPoint origin) {
             Member known = hasLeader ? null : origin.leader(RawNode.NONE);
             if (known != null) {
                 onLeader(known.id());

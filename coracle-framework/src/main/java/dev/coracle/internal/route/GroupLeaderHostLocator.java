@@ -46,7 +46,7 @@ public abstract class GroupLeaderHostLocator implements LeaderLocator {
 
     private final String group;
     private final RequestClockAndTimeouts sender;
-    private final Map<Long, TargetMember> targets = new ConcurrentHashMap<>();
+    private final Map<Long, RequestTargetMember> targets = new ConcurrentHashMap<>();
 
     /**
      * The ID of the leader's host, or 0 if unknown. This is only a hint, and any thread that learns of a new leader
@@ -149,9 +149,9 @@ public abstract class GroupLeaderHostLocator implements LeaderLocator {
     }
 
     protected final RequestDestination toHost(long host, MonitoredPeer peer, GroupMetadata row, boolean relays) {
-        TargetMember target = targets.get(host);
+        RequestTargetMember target = targets.get(host);
         if (target == null || !target.peer.equals(peer) || target.clusterId != row.clusterId()) {
-            target = new TargetMember(sender, peer, caller(peer), row.clusterId());
+            target = new RequestTargetMember(sender, peer, caller(peer), row.clusterId());
             targets.put(host, target);
         }
         long leader = leader();
@@ -193,7 +193,8 @@ public abstract class GroupLeaderHostLocator implements LeaderLocator {
         return true;
     }
 
-    private record ToHost(GroupLeaderHostLocator group, TargetMember target, long host, long leader, boolean relays)
+    private record ToHost(
+            GroupLeaderHostLocator group, RequestTargetMember target, long host, long leader, boolean relays)
             implements RequestDestination {
         @Override
         public long leaderOf(long memberId) {

@@ -40,7 +40,7 @@ final class InFlightCall extends PendingCalls.Call {
     private final RemoteRequestRouter route;
     private final RetryingRequest<?> attempt;
     private final RequestDestination destination;
-    private final TargetMember target;
+    private final RequestTargetMember target;
     private final long sentNanos;
 
     /** How long the called member may be unresponsive before this attempt times out, in nanoseconds. */
@@ -236,7 +236,7 @@ final class InFlightCall extends PendingCalls.Call {
      * has crashed may not have reported that.
      */
     private boolean isSlow() {
-        TargetMember.Report report = target.report;
+        RequestTargetMember.Report report = target.report;
         return report != null
                 && report.list().slowQuery() != 0
                 && sentNanos - report.askedNanos() < RECENT_NANOS
@@ -245,7 +245,7 @@ final class InFlightCall extends PendingCalls.Call {
 
     private Contact contact() {
         long silentNanos = target.peer.silentNanos();
-        TargetMember.Report report = target.report;
+        RequestTargetMember.Report report = target.report;
         if (silentNanos > 0) {
             return silentNanos >= tryNanos ? Contact.LONG_SILENT : Contact.SILENT;
         } else if (destination.relays()) {

@@ -15,7 +15,7 @@ public final class LocalNodeLeaderLocator implements LeaderLocator {
     private final DeferredRaftNodeReference node;
     private final GroupAddressBook contacts;
     private final MonitoredPeerRegistry peers;
-    private final TargetMember own;
+    private final RequestTargetMember own;
 
     /**
      * Creates a locator for one member.
@@ -27,7 +27,7 @@ public final class LocalNodeLeaderLocator implements LeaderLocator {
         this.node = node;
         this.contacts = contacts;
         this.peers = peers;
-        this.own = new TargetMember(peers.sender, peers.local(), own, 0);
+        this.own = new RequestTargetMember(peers.sender, peers.local(), own, 0);
     }
 
     @Override
@@ -51,7 +51,7 @@ public final class LocalNodeLeaderLocator implements LeaderLocator {
         return node.leader() == expected;
     }
 
-    private record ToLeader(DeferredRaftNodeReference node, TargetMember target, long leader)
+    private record ToLeader(DeferredRaftNodeReference node, RequestTargetMember target, long leader)
             implements RequestDestination {
         @Override
         public boolean relays() {

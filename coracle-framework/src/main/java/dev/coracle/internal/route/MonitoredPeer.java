@@ -51,7 +51,7 @@ public final class MonitoredPeer {
      * The group member in the remote process that receives the pings. On a multi-group host, this is the member of the
      * root group.
      */
-    private final TargetMember root;
+    private final RequestTargetMember root;
 
     /** The calls that await a response from this peer. The thread that removes a call must report its outcome. */
     final PendingCalls<InFlightCall> pending = new PendingCalls<>();
@@ -98,13 +98,13 @@ public final class MonitoredPeer {
         this.address = address;
         this.onPing = onPing;
         sender = peers.sender;
-        root = new TargetMember(sender, this, caller, clusterId);
+        root = new RequestTargetMember(sender, this, caller, clusterId);
     }
 
     /**
      * Returns the process's main member: the only member of a standalone process, or a host's member of the root group.
      */
-    public TargetMember root() {
+    public RequestTargetMember root() {
         return root;
     }
 
@@ -164,7 +164,7 @@ public final class MonitoredPeer {
         }
     }
 
-    void onAnswer(TargetMember asked, MemberList list) {
+    void onAnswer(RequestTargetMember asked, MemberList list) {
         markAlive();
         if (asked.equals(root)) {
             onPing.accept(list);

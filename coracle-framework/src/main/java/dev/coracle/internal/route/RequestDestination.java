@@ -9,7 +9,7 @@ import dev.coracle.node.Failure;
  * learns about leader changes, and reports its outcome back to the locator. Thread-safe.
  */
 public interface RequestDestination {
-    TargetMember target();
+    RequestTargetMember target();
 
     /** Returns the ID of the presumed leader, which is a host ID if the group runs on multi-group hosts. */
     long leader();

@@ -59,7 +59,7 @@ class RetryingRequestTest {
     }
 
     /** Answers each try from a list, whose last answer is repeated. Throws if the list is empty. */
-    private static final class Script extends LeaderRequestRouter implements RequestOrigin {
+    private static final class Script extends LeaderRequestRouter implements RequestEntryPoint {
         private final Queue<byte[]> answers = new ArrayDeque<>();
         private final List<Long> tryNanos = new ArrayList<>();
         private long firstTryNanos = Long.MAX_VALUE;

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * identified by IDs that start at 1.
  */
 final class InteractionScript implements ScriptInterpreter {
-    private final ScriptLog log = new ScriptLog();
+    private final ScriptOutputCollector log = new ScriptOutputCollector();
     private final ScriptedCluster environment = new ScriptedCluster(log);
 
     @Override

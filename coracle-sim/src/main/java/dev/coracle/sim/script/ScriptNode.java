@@ -54,7 +54,7 @@ final class ScriptNode {
 
     private final RaftConfig.Builder config;
     private final Setup setup;
-    private final ScriptLog log;
+    private final ScriptOutputCollector log;
 
     /** The asynchronous entry fetches that the storage has not completed yet. */
     private List<EntryFetch> fetches = new ArrayList<>();
@@ -95,7 +95,7 @@ final class ScriptNode {
      * @param config the Raft configuration; the ID, storage, codec, random source and mode are set by this class
      * @param start the initial snapshot, which is empty for a node without any state
      */
-    ScriptNode(long id, RaftConfig.Builder config, Setup setup, Snapshot start, ScriptLog log) {
+    ScriptNode(long id, RaftConfig.Builder config, Setup setup, Snapshot start, ScriptOutputCollector log) {
         this(id, config, setup, start, start.metadata(), log, storageFrom(start));
     }
 
@@ -105,7 +105,7 @@ final class ScriptNode {
             Setup setup,
             Snapshot newest,
             SnapshotMetadata applied,
-            ScriptLog log,
+            ScriptOutputCollector log,
             MemoryStorage storage) {
         this.id = id;
         this.config = config;

@@ -38,7 +38,7 @@ final class ScriptedCluster {
     private static final int MAX_MESSAGES = 100_000;
     private static final int MAX_NODES = 1_000;
 
-    private final ScriptLog log;
+    private final ScriptOutputCollector log;
     private final Describe describe = new Describe(EtcdConfChangeCodec.INSTANCE);
     private final List<ScriptNode> nodes = new ArrayList<>();
     private final Set<Long> down = new TreeSet<>();
@@ -53,7 +53,7 @@ final class ScriptedCluster {
     /** The initial snapshot of the nodes that did not start with an empty log. */
     private Snapshot beginning = Snapshot.EMPTY;
 
-    ScriptedCluster(ScriptLog log) {
+    ScriptedCluster(ScriptOutputCollector log) {
         this.log = log;
     }
 
@@ -303,7 +303,8 @@ final class ScriptedCluster {
         return any;
     }
 
-    private boolean workOff(ScriptNode node, Queue<? extends Message> work, String header, ScriptLog.Part one)
+    private boolean workOff(
+            ScriptNode node, Queue<? extends Message> work, String header, ScriptOutputCollector.Part one)
             throws CommandException {
         if (work.isEmpty()) {
             return false;

@@ -17,7 +17,7 @@ final class BankBugs {
             new Mutant(
                     "a backup misses a group that is created meanwhile",
                     RULE,
-                    "internal/backup/ConsistentBackup.java",
+                    "internal/backup/ConsistentBackupWriter.java",
                     "return selection.headOf(catalogue);",
                     "return selection.headOf(catalogue.deleted() == first.deleted() ? first : catalogue);"),
             new Mutant(

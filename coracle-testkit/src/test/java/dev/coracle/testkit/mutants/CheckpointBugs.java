@@ -16,7 +16,7 @@ final class CheckpointBugs {
             bug(
                     "a received file is not synced",
                     Invariant.SOUND_DISK_ACCEPTED,
-                    "CheckpointSink.java",
+                    "ReceivedCheckpointWriter.java",
                     "receiving.sync().finish();",
                     ""),
             bug(

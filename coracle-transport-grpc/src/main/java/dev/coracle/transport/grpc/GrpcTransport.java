@@ -15,8 +15,8 @@ import dev.coracle.transport.grpc.internal.dial.Dialer;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistry;
-import dev.coracle.transport.grpc.internal.local.LocalIdentity;
-import dev.coracle.transport.grpc.internal.local.PeerAdmission;
+import dev.coracle.transport.grpc.internal.local.LocalNodeIdentity;
+import dev.coracle.transport.grpc.internal.local.PeerHandshakeValidator;
 import dev.coracle.transport.grpc.internal.port.GroupRequestQuota;
 import dev.coracle.transport.grpc.internal.raftify.RaftifyLink;
 import dev.coracle.transport.grpc.internal.raftify.RaftifySnapshotSender;
@@ -24,7 +24,7 @@ import dev.coracle.transport.grpc.internal.server.TransportServer;
 import dev.coracle.transport.grpc.internal.snapshots.ChunkedSnapshotSender;
 import dev.coracle.transport.grpc.internal.snapshots.OutgoingSnapshot;
 import dev.coracle.transport.grpc.internal.snapshots.OutgoingSnapshots;
-import dev.coracle.transport.grpc.internal.snapshots.TransferResources;
+import dev.coracle.transport.grpc.internal.snapshots.SnapshotTransferResources;
 import dev.coracle.transport.grpc.internal.streams.InboundStreams;
 import dev.coracle.transport.grpc.internal.streams.MultiGroupSendQueue;
 import dev.coracle.transport.grpc.internal.streams.PeerLink;
@@ -89,10 +89,10 @@ public final class GrpcTransport implements Transport {
     private final Dialer dialer;
     private final LocalGroupRegistry groups;
     private final LocalGroupRegistration root;
-    private final LocalIdentity identity;
-    private final PeerAdmission admission;
+    private final LocalNodeIdentity identity;
+    private final PeerHandshakeValidator admission;
     private final InboundStreams streams;
-    private final TransferResources outgoingResources;
+    private final SnapshotTransferResources outgoingResources;
     private final RpcClient calls;
     private final GrpcClient client;
     private final TransportServer server;
@@ -110,8 +110,8 @@ public final class GrpcTransport implements Transport {
         this.config = config;
         groups = new LocalGroupRegistry(config);
         root = groups.root;
-        identity = new LocalIdentity(config);
-        admission = new PeerAdmission(config);
+        identity = new LocalNodeIdentity(config);
+        admission = new PeerHandshakeValidator(config);
         streams = new InboundStreams(admission);
         threads = NetworkThreads.ofNode(config.ioThreads, config.grpcThreads, config.host);
         threads.onError(config.listener::failed);
@@ -147,8 +147,8 @@ public final class GrpcTransport implements Transport {
                 calls, group.member, group.clusterId, config.host ? new GroupRequestQuota() : null, () -> {});
     }
 
-    private TransferResources newTransferResources() {
-        return new TransferResources(
+    private SnapshotTransferResources newTransferResources() {
+        return new SnapshotTransferResources(
                 snapshotExecutor, scheduler, new BandwidthLimiter(scheduler, config.snapshotBytesPerSecond));
     }
 

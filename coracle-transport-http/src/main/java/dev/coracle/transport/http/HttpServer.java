@@ -251,7 +251,7 @@ final class HttpServer {
         // Register the connection as an accepted client now, without waiting for the request body. The connection limit
         // evicts connections that are not accepted yet, so it could otherwise close this one during a long POST.
         connection.place.admitClient(true);
-        SendingPeer sender = new SendingPeer(context, peers, headers, connection);
+        PostedMessageReceiver sender = new PostedMessageReceiver(context, peers, headers, connection);
         return snapshot
                 ? new SnapshotPostHandler(context, sender, connection)
                 : new MessagePostHandler(context, sender, connection, request);

@@ -23,7 +23,7 @@ final class MessagePostHandler implements RequestBodyHandler {
     private static final byte TYPE_TAG = 8;
 
     private final TransportContext context;
-    private final SendingPeer sender;
+    private final PostedMessageReceiver sender;
     private final ServerConnection connection;
     private final long announcedBytes;
     private byte[] body = {};
@@ -33,7 +33,8 @@ final class MessagePostHandler implements RequestBodyHandler {
     private boolean storing;
     private boolean over;
 
-    MessagePostHandler(TransportContext context, SendingPeer sender, ServerConnection connection, HttpRequest request) {
+    MessagePostHandler(
+            TransportContext context, PostedMessageReceiver sender, ServerConnection connection, HttpRequest request) {
         this.context = context;
         this.sender = sender;
         this.connection = connection;
@@ -141,10 +142,10 @@ final class MessagePostHandler implements RequestBodyHandler {
                     message.from(), message.to(), message.term(), Snapshot.of(snapshot.metadata()));
             next = () -> sender.handIn(stored, taken -> context.config.listener.snapshotReceived(taken.from(), bytes));
         } catch (StorageException e) {
-            next = () -> connection.fail(SendingPeer.NOT_PROCESSED);
+            next = () -> connection.fail(PostedMessageReceiver.NOT_PROCESSED);
             context.config.listener.storageFailed(e);
         } catch (IOException | RuntimeException e) {
-            next = () -> connection.fail(SendingPeer.NOT_PROCESSED);
+            next = () -> connection.fail(PostedMessageReceiver.NOT_PROCESSED);
             context.config.listener.storageFailed(
                     new StorageException("a snapshot from a peer could not be stored: " + e.getMessage(), e));
         }

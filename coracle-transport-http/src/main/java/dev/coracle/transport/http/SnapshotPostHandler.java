@@ -21,7 +21,7 @@ final class SnapshotPostHandler implements RequestBodyHandler {
     private static final Logger LOG = LoggerFactory.getLogger(HttpTransport.class);
 
     private final TransportContext context;
-    private final SendingPeer sender;
+    private final PostedMessageReceiver sender;
     private final ServerConnection connection;
     private final MessageFrameCodec.HeadDecoder decoder;
     private Message.@Nullable InstallSnapshot head;
@@ -30,7 +30,7 @@ final class SnapshotPostHandler implements RequestBodyHandler {
     private boolean writing;
     private boolean over;
 
-    SnapshotPostHandler(TransportContext context, SendingPeer sender, ServerConnection connection) {
+    SnapshotPostHandler(TransportContext context, PostedMessageReceiver sender, ServerConnection connection) {
         this.context = context;
         this.sender = sender;
         this.connection = connection;

@@ -34,7 +34,7 @@ record StateMachineBackedMap(
         }
         Answer answer =
                 ShardedMapClient.await(replica.read(Consistency.STALE, shard -> shard.value(String.valueOf(key))));
-        return new Answer(answer.status(), answer.text() + HostProgram.BY_REPLICA + replica.id());
+        return new Answer(answer.status(), answer.text() + TortureHostMain.BY_REPLICA + replica.id());
     }
 
     /**

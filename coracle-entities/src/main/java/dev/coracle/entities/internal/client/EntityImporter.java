@@ -11,7 +11,7 @@ import dev.coracle.entities.internal.format.ShardFence.Import;
 import dev.coracle.entities.internal.format.ShardFence.Phase;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.json.ExportLineJsonMapper;
-import dev.coracle.entities.internal.json.JsonInput;
+import dev.coracle.entities.internal.json.JsonObjectReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayDeque;
@@ -42,7 +42,7 @@ public final class EntityImporter {
 
     private final ExportImportRequestSender shards;
     private final long runId;
-    private final JsonInput in;
+    private final JsonObjectReader in;
     private final List<Status> before;
     private final ExportLineJsonMapper json;
 
@@ -50,7 +50,7 @@ public final class EntityImporter {
     public EntityImporter(ExportImportRequestSender shards, InputStream file, long runId) throws IOException {
         this.shards = shards;
         this.runId = runId;
-        in = new JsonInput(file);
+        in = new JsonObjectReader(file);
         before = shards.statuses();
         json = new ExportLineJsonMapper(before.get(0).schemas());
     }

@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
  * The changes to an entity type's schema that the application has declared, such as renamed or dropped fields.
  * Immutable.
  *
- * @param annotations callbacks that each record one declared change in a {@code ValueType}. A callback ignores the
+ * @param annotations callbacks that each record one declared change in a {@code SchemaTypeNode}. A callback ignores the
  *     types that its change does not concern
  * @param formerTables maps a table's former name to its current name, or to the empty string if the table is dropped
  * @param formerTasks maps a task type's former name to its current name, or to the empty string if the type is dropped
  */
 public record DeclaredSchemaChanges(
-        List<Consumer<ValueType>> annotations,
+        List<Consumer<SchemaTypeNode>> annotations,
         Map<String, String> formerTables,
         Map<String, String> formerTasks,
         List<Migration> migrations) {
@@ -62,7 +62,8 @@ public record DeclaredSchemaChanges(
     public DeclaredSchemaChanges renamedClass(Class<?> permitted, String formerName) {
         Objects.requireNonNull(formerName, "formerName");
         return with(type -> {
-            ValueType.Field field = type.kind.equals(ValueType.SEALED) ? type.field(permitted.getSimpleName()) : null;
+            SchemaTypeNode.Field field =
+                    type.kind.equals(SchemaTypeNode.SEALED) ? type.field(permitted.getSimpleName()) : null;
             if (field != null && describes(field.type(), permitted)) {
                 if (type.field(formerName) != null) {
                     throw stillInUse(formerName, type.name);
@@ -87,8 +88,8 @@ public record DeclaredSchemaChanges(
     }
 
     public DeclaredSchemaChanges migration(Migration migration) {
-        ValueType source = NONE.typeOf(Codec.ofType(migration.source));
-        ValueType target = NONE.typeOf(Codec.ofType(migration.target));
+        SchemaTypeNode source = NONE.typeOf(Codec.ofType(migration.source));
+        SchemaTypeNode target = NONE.typeOf(Codec.ofType(migration.target));
         if (source.hasSameStructure(target)) {
             throw new IllegalArgumentException(
                     "migrate: " + source.name + " and " + target.name
@@ -103,8 +104,8 @@ public record DeclaredSchemaChanges(
     }
 
     /** Returns the type of a codec's values, annotated with the declared schema changes. */
-    public ValueType typeOf(Codec.Shaped<?> codec) {
-        ValueType root = SchemaSerializer.decode(codec.shape());
+    public SchemaTypeNode typeOf(Codec.Shaped<?> codec) {
+        SchemaTypeNode root = SchemaSerializer.decode(codec.shape());
         SchemaSerializer.indexesOf(root).keySet().forEach(type -> annotations.forEach(each -> each.accept(type)));
         return root;
     }
@@ -125,17 +126,17 @@ public record DeclaredSchemaChanges(
                 .toList();
     }
 
-    private DeclaredSchemaChanges with(Consumer<ValueType> annotation) {
+    private DeclaredSchemaChanges with(Consumer<SchemaTypeNode> annotation) {
         return new DeclaredSchemaChanges(append(annotations, annotation), formerTables, formerTasks, migrations);
     }
 
-    private static void addFormerName(ValueType type, String name, String formerName) {
+    private static void addFormerName(SchemaTypeNode type, String name, String formerName) {
         type.fields.replaceAll(field -> field.name().equals(name)
-                ? new ValueType.Field(name, field.type(), append(field.formerNames(), formerName), false)
+                ? new SchemaTypeNode.Field(name, field.type(), append(field.formerNames(), formerName), false)
                 : field);
     }
 
-    private static boolean describes(ValueType type, Class<?> recordOrEnum) {
+    private static boolean describes(SchemaTypeNode type, Class<?> recordOrEnum) {
         return type.name.equals(recordOrEnum.getSimpleName())
                 && type.fieldNames().equals(namesOf(recordOrEnum));
     }

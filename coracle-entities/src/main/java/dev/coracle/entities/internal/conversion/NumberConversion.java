@@ -25,7 +25,7 @@ final class NumberConversion {
     private NumberConversion() {}
 
     /** Returns true if {@code to} can hold every value of {@code from}, other than null. */
-    static boolean widens(ValueType from, ValueType to) {
+    static boolean widens(SchemaTypeNode from, SchemaTypeNode to) {
         String source = unboxed(from);
         String target = unboxed(to);
         return source.equals(target)
@@ -34,7 +34,7 @@ final class NumberConversion {
     }
 
     /** Converts a value to another type, or throws if that type cannot hold the value exactly. */
-    static Object convert(Object value, ValueType from, ValueType to) {
+    static Object convert(Object value, SchemaTypeNode from, SchemaTypeNode to) {
         String target = unboxed(to);
         if (target.equals(unboxed(from))) {
             return value;
@@ -61,7 +61,7 @@ final class NumberConversion {
         }
     }
 
-    private static String unboxed(ValueType type) {
+    private static String unboxed(SchemaTypeNode type) {
         return PRIMITIVES.getOrDefault(type.name, type.name);
     }
 }

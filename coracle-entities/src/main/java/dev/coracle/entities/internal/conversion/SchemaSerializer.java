@@ -11,7 +11,7 @@ import java.util.Objects;
 import java.util.zip.CRC32C;
 
 /**
- * Encodes and decodes graphs of {@link ValueType}s. The format is a version byte, a CRC-32C of the remaining bytes, and
+ * Encodes and decodes graphs of {@link SchemaTypeNode}s. The format is a version byte, a CRC-32C of the remaining bytes, and
  * a {@link Graph}. It extends the format of {@code Codec.Shaped.shape}, so this class can also read the schemas that
  * earlier releases wrote.
  */
@@ -32,17 +32,17 @@ public final class SchemaSerializer {
     private SchemaSerializer() {}
 
     /** Encodes a type, including its declared schema changes, such as renamed or dropped fields. */
-    static byte[] encode(ValueType type) {
+    static byte[] encode(SchemaTypeNode type) {
         return encode(type, true);
     }
 
     /** Encodes a type without its declared schema changes. */
-    static byte[] encodeShape(ValueType type) {
+    static byte[] encodeShape(SchemaTypeNode type) {
         return encode(type, false);
     }
 
-    private static byte[] encode(ValueType root, boolean withDeclarations) {
-        Map<ValueType, Integer> indexes = indexesOf(root);
+    private static byte[] encode(SchemaTypeNode root, boolean withDeclarations) {
+        Map<SchemaTypeNode, Integer> indexes = indexesOf(root);
         Node[] nodes = new Node[indexes.size()];
         indexes.forEach((type, index) -> nodes[index] = new Node(
                 type.kind,
@@ -64,8 +64,8 @@ public final class SchemaSerializer {
     }
 
     /** Numbers the types that are reachable from a root, in depth-first order. */
-    static Map<ValueType, Integer> indexesOf(ValueType root) {
-        Map<ValueType, Integer> indexes = new LinkedHashMap<>();
+    static Map<SchemaTypeNode, Integer> indexesOf(SchemaTypeNode root) {
+        Map<SchemaTypeNode, Integer> indexes = new LinkedHashMap<>();
         addIndexes(root, indexes, new ArrayList<>());
         return indexes;
     }
@@ -74,16 +74,17 @@ public final class SchemaSerializer {
      * Numbers the types that are reachable from {@code type}. Throws if they are nested too deeply, because converting
      * their values would overflow the stack.
      */
-    private static void addIndexes(ValueType type, Map<ValueType, Integer> indexes, List<ValueType> path) {
+    private static void addIndexes(
+            SchemaTypeNode type, Map<SchemaTypeNode, Integer> indexes, List<SchemaTypeNode> path) {
         int repeated = path.indexOf(type);
         if (path.size() > MAX_DEPTH
                 || (repeated >= 0
-                        && path.subList(repeated, path.size()).stream().allMatch(ValueType::isContainer))) {
+                        && path.subList(repeated, path.size()).stream().allMatch(SchemaTypeNode::isContainer))) {
             throw new IllegalArgumentException("the schema's types are nested more than " + MAX_DEPTH + " levels deep");
         }
         if (indexes.putIfAbsent(type, indexes.size()) == null) {
             path.add(type);
-            for (ValueType.Field field : type.fields) {
+            for (SchemaTypeNode.Field field : type.fields) {
                 addIndexes(field.type(), indexes, path);
             }
             path.remove(path.size() - 1);
@@ -95,15 +96,16 @@ public final class SchemaSerializer {
      *
      * @throws IllegalArgumentException if the bytes are corrupt
      */
-    public static List<ValueType.Field> decodeRoots(byte[] bytes) {
+    public static List<SchemaTypeNode.Field> decodeRoots(byte[] bytes) {
         byte[] body = Arrays.copyOfRange(bytes, Math.min(HEADER_BYTES, bytes.length), bytes.length);
         if (body.length == 0 || bytes[0] != VERSION || ByteBuffer.wrap(bytes).getInt(1) != checksum(body)) {
             throw new IllegalArgumentException("the schema is corrupt, or was written by a later release");
         }
         try {
             Graph graph = CODEC.decode(body);
-            List<ValueType> types = graph.nodes.stream()
-                    .map(node -> new ValueType(Objects.requireNonNull(node.kind), Objects.requireNonNull(node.name)))
+            List<SchemaTypeNode> types = graph.nodes.stream()
+                    .map(node ->
+                            new SchemaTypeNode(Objects.requireNonNull(node.kind), Objects.requireNonNull(node.name)))
                     .toList();
             for (int i = 0; i < types.size(); i++) {
                 Node node = graph.nodes.get(i);
@@ -118,19 +120,19 @@ public final class SchemaSerializer {
     }
 
     /** Decodes the schema of a single type. */
-    static ValueType decode(byte[] bytes) {
-        List<ValueType.Field> roots = decodeRoots(bytes);
+    static SchemaTypeNode decode(byte[] bytes) {
+        List<SchemaTypeNode.Field> roots = decodeRoots(bytes);
         if (roots.size() != 1) {
             throw new IllegalArgumentException("the schema has " + roots.size() + " root types instead of one");
         }
         return roots.get(0).type();
     }
 
-    private static List<ValueType.Field> fieldsOf(List<Edge> edges, List<ValueType> types) {
-        List<ValueType.Field> fields = new ArrayList<>();
+    private static List<SchemaTypeNode.Field> fieldsOf(List<Edge> edges, List<SchemaTypeNode> types) {
+        List<SchemaTypeNode.Field> fields = new ArrayList<>();
         for (Edge edge : edges) {
             boolean isRemoved = edge.name.startsWith(REMOVED);
-            fields.add(new ValueType.Field(
+            fields.add(new SchemaTypeNode.Field(
                     edge.name.substring(isRemoved ? REMOVED.length() : 0),
                     types.get(edge.node),
                     List.copyOf(edge.formerNames),

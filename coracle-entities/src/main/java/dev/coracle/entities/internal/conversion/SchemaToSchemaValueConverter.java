@@ -1,6 +1,6 @@
 package dev.coracle.entities.internal.conversion;
 
-import dev.coracle.entities.internal.conversion.ValueType.Field;
+import dev.coracle.entities.internal.conversion.SchemaTypeNode.Field;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -62,24 +62,29 @@ public final class SchemaToSchemaValueConverter {
 
     private final Mode mode;
     private final List<ValueMigration> migrations;
-    private final Map<List<ValueType>, Step> steps = new HashMap<>();
+    private final Map<List<SchemaTypeNode>, Step> steps = new HashMap<>();
 
     /**
      * The pairs of types that {@code passesTrial} is currently comparing. Prevents endless recursion on recursive
      * types.
      */
-    private final Set<List<ValueType>> trials;
+    private final Set<List<SchemaTypeNode>> trials;
 
     private final Step root;
     private boolean isPositional = true;
     private boolean isComplete = true;
 
-    public SchemaToSchemaValueConverter(ValueType from, ValueType to, Mode mode, List<ValueMigration> migrations) {
+    public SchemaToSchemaValueConverter(
+            SchemaTypeNode from, SchemaTypeNode to, Mode mode, List<ValueMigration> migrations) {
         this(from, to, mode, migrations, new HashSet<>());
     }
 
     private SchemaToSchemaValueConverter(
-            ValueType from, ValueType to, Mode mode, List<ValueMigration> migrations, Set<List<ValueType>> trials) {
+            SchemaTypeNode from,
+            SchemaTypeNode to,
+            Mode mode,
+            List<ValueMigration> migrations,
+            Set<List<SchemaTypeNode>> trials) {
         this.mode = mode;
         this.migrations = migrations;
         this.trials = trials;
@@ -115,8 +120,8 @@ public final class SchemaToSchemaValueConverter {
      * @param owner the reader's record that contains the value, or null
      * @param place the name of the value in error messages
      */
-    private Step step(ValueType from, ValueType to, @Nullable ValueType owner, String place) {
-        List<ValueType> pair = List.of(from, to);
+    private Step step(SchemaTypeNode from, SchemaTypeNode to, @Nullable SchemaTypeNode owner, String place) {
+        List<SchemaTypeNode> pair = List.of(from, to);
         if (from.isScalar() || from.isContainer()) {
             return newStep(from, to, owner, place);
         }
@@ -127,7 +132,7 @@ public final class SchemaToSchemaValueConverter {
         return value -> Objects.requireNonNull(steps.get(pair)).apply(value);
     }
 
-    private Step newStep(ValueType from, ValueType to, @Nullable ValueType owner, String place) {
+    private Step newStep(SchemaTypeNode from, SchemaTypeNode to, @Nullable SchemaTypeNode owner, String place) {
         ValueMigration migration = findMigration(from, to);
         if (migration != null) {
             return migrate(from, migration);
@@ -142,13 +147,13 @@ public final class SchemaToSchemaValueConverter {
             isPositional &= from.kind.equals("Void");
             return value -> null;
         }
-        if (to.kind.equals(ValueType.OPTIONAL) && !from.kind.equals(to.kind)) {
+        if (to.kind.equals(SchemaTypeNode.OPTIONAL) && !from.kind.equals(to.kind)) {
             isPositional = false;
             Step element = step(from, to.fields.get(0).type(), owner, place);
             return value -> value == null ? List.of() : Collections.singletonList(element.apply(value));
         }
         String change = place + " has changed from " + from + " to " + to;
-        if (from.kind.equals(ValueType.OPTIONAL) && !from.kind.equals(to.kind)) {
+        if (from.kind.equals(SchemaTypeNode.OPTIONAL) && !from.kind.equals(to.kind)) {
             isPositional = false;
             problems.add(change + ". " + migrateAdvice(from, to, owner));
             Step element = step(from.fields.get(0).type(), to, owner, place);
@@ -175,7 +180,7 @@ public final class SchemaToSchemaValueConverter {
     }
 
     private Function<Object, @Nullable Object> elements(
-            ValueType from, ValueType to, @Nullable ValueType owner, String place) {
+            SchemaTypeNode from, SchemaTypeNode to, @Nullable SchemaTypeNode owner, String place) {
         List<Step> parts = new ArrayList<>();
         for (int i = 0; i < to.fields.size(); i++) {
             parts.add(step(from.fields.get(i).type(), to.fields.get(i).type(), owner, place));
@@ -189,7 +194,7 @@ public final class SchemaToSchemaValueConverter {
         };
     }
 
-    private Function<Object, @Nullable Object> fields(ValueType from, ValueType to) {
+    private Function<Object, @Nullable Object> fields(SchemaTypeNode from, SchemaTypeNode to) {
         List<@Nullable Field> sources = matchFields(from, to);
         List<Function<List<?>, @Nullable Object>> getters = new ArrayList<>();
         for (int i = 0; i < to.fields.size(); i++) {
@@ -222,7 +227,7 @@ public final class SchemaToSchemaValueConverter {
     }
 
     /** Returns the writer's field for each of the reader's fields, or null for a field that the writer did not have. */
-    private List<@Nullable Field> matchFields(ValueType from, ValueType to) {
+    private List<@Nullable Field> matchFields(SchemaTypeNode from, SchemaTypeNode to) {
         List<@Nullable Field> sources = new ArrayList<>();
         to.fields.forEach(target -> sources.add(from.field(target.name())));
         for (int i = 0; i < sources.size(); i++) {
@@ -256,15 +261,15 @@ public final class SchemaToSchemaValueConverter {
         return sources;
     }
 
-    private boolean matches(ValueType from, Field source, Field target) {
+    private boolean matches(SchemaTypeNode from, Field source, Field target) {
         if (target.formerNames().contains(source.name())) {
-            declarations.add(from.kind.equals(ValueType.SEALED) ? source.name() : from.name + "." + source.name());
+            declarations.add(from.kind.equals(SchemaTypeNode.SEALED) ? source.name() : from.name + "." + source.name());
         }
         return source.matches(target);
     }
 
     /** Returns true if the values of a field that the reader does not have may be discarded. */
-    private boolean isIgnored(Field field, ValueType from, ValueType to) {
+    private boolean isIgnored(Field field, SchemaTypeNode from, SchemaTypeNode to) {
         boolean isDropped = to.droppedFields.contains(field.name());
         if (isDropped) {
             declarations.add(from.name + "." + field.name());
@@ -282,8 +287,8 @@ public final class SchemaToSchemaValueConverter {
     }
 
     /** Returns a function that converts values of an enum or a sealed interface. */
-    private Function<Object, @Nullable Object> choice(ValueType from, ValueType to) {
-        boolean isEnum = from.kind.equals(ValueType.ENUM);
+    private Function<Object, @Nullable Object> choice(SchemaTypeNode from, SchemaTypeNode to) {
+        boolean isEnum = from.kind.equals(SchemaTypeNode.ENUM);
         Map<String, Step> options = new HashMap<>();
         for (Field source : from.fields) {
             Field target = to.field(source.name());
@@ -308,7 +313,7 @@ public final class SchemaToSchemaValueConverter {
                 : options.getOrDefault(value, constant -> constant).apply(value);
     }
 
-    private Step removedOption(Field source, ValueType from, ValueType to) {
+    private Step removedOption(Field source, SchemaTypeNode from, SchemaTypeNode to) {
         for (ValueMigration migration : migrations) {
             if (migration.source().type.name.equals(source.name()) && migration.produces(to)) {
                 return migrate(source.type(), migration);
@@ -317,7 +322,7 @@ public final class SchemaToSchemaValueConverter {
         String name = source.name();
         if (!source.isRemoved()) {
             problems.add(
-                    from.kind.equals(ValueType.ENUM)
+                    from.kind.equals(SchemaTypeNode.ENUM)
                             ? to.name + "." + name + " was removed. If the constant was renamed, add .renamedConstant("
                                     + to.name + ".NEW_NAME, \"" + name + "\"). Otherwise: "
                                     + migrateAdvice(from, to, to)
@@ -334,7 +339,7 @@ public final class SchemaToSchemaValueConverter {
      * Returns a declared migration from the writer's type to the reader's, or null if none applies. Prefers one whose
      * source type has the writer's structure.
      */
-    private @Nullable ValueMigration findMigration(ValueType from, ValueType to) {
+    private @Nullable ValueMigration findMigration(SchemaTypeNode from, SchemaTypeNode to) {
         return migrations.stream()
                 .filter(migration -> migration.produces(to)
                         && !from.hasSameStructure(to)
@@ -347,7 +352,7 @@ public final class SchemaToSchemaValueConverter {
                 .orElse(null);
     }
 
-    private Step migrate(ValueType from, ValueMigration migration) {
+    private Step migrate(SchemaTypeNode from, ValueMigration migration) {
         isPositional = false;
         declarations.add(from.name);
         Step toSource = step(from, migration.source().type, null, from.name);
@@ -359,8 +364,8 @@ public final class SchemaToSchemaValueConverter {
      * migration cannot be reversed. A newer reader that has merely deleted the migration is not outdated. It is
      * recognized because it has, or declares as dropped, each of the writer's fields.
      */
-    private static boolean isMigratedFrom(ValueType from, ValueType to) {
-        boolean lacksField = from.kind.equals(ValueType.RECORD)
+    private static boolean isMigratedFrom(SchemaTypeNode from, SchemaTypeNode to) {
+        boolean lacksField = from.kind.equals(SchemaTypeNode.RECORD)
                 && from.fields.stream()
                         .anyMatch(field -> !to.droppedFields.contains(field.name())
                                 && to.fields.stream().noneMatch(field::matches));
@@ -372,7 +377,7 @@ public final class SchemaToSchemaValueConverter {
     }
 
     private boolean passesTrial(
-            ValueType from, ValueType to, Mode trialMode, Predicate<SchemaToSchemaValueConverter> test) {
+            SchemaTypeNode from, SchemaTypeNode to, Mode trialMode, Predicate<SchemaToSchemaValueConverter> test) {
         if (!trials.add(List.of(from, to))) {
             return true;
         }
@@ -396,7 +401,7 @@ public final class SchemaToSchemaValueConverter {
         throw new IllegalArgumentException(reason);
     }
 
-    private static String migrateAdvice(ValueType from, ValueType to, @Nullable ValueType owner) {
+    private static String migrateAdvice(SchemaTypeNode from, SchemaTypeNode to, @Nullable SchemaTypeNode owner) {
         if (owner == null && from.isScalar()) {
             return "Add .migrate(" + from.name + ".class, " + to.name + ".class, old -> ...)";
         }
@@ -405,11 +410,11 @@ public final class SchemaToSchemaValueConverter {
                 + ".class, old -> ...)";
     }
 
-    private static String renamedField(ValueType owner, String formerName, String name) {
+    private static String renamedField(SchemaTypeNode owner, String formerName, String name) {
         return ".renamedField(" + owner.name + ".class, \"" + formerName + "\", \"" + name + "\")";
     }
 
-    private static String droppedField(ValueType owner, Field field) {
+    private static String droppedField(SchemaTypeNode owner, Field field) {
         return ".droppedField(" + owner.name + ".class, \"" + field.name() + "\")";
     }
 }

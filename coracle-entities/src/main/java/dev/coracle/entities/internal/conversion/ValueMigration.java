@@ -13,7 +13,7 @@ public record ValueMigration(
         Codec<@Nullable Object> targetCodec,
         Function<Object, ?> function) {
 
-    boolean produces(ValueType type) {
+    boolean produces(SchemaTypeNode type) {
         return target.type.name.equals(type.name) && target.type.hasSameStructure(type);
     }
 

@@ -27,7 +27,7 @@ public final class ValueSchema {
     public final long id;
 
     public final byte[] bytes;
-    public final ValueType type;
+    public final SchemaTypeNode type;
 
     /** This schema in the format that earlier releases read, which omits declared changes such as renamed fields. */
     public final byte[] shape;
@@ -35,7 +35,7 @@ public final class ValueSchema {
     /** Converts between encoded values and their generic representation. */
     public final Codec<@Nullable Object> values;
 
-    private ValueSchema(byte[] bytes, ValueType type) {
+    private ValueSchema(byte[] bytes, SchemaTypeNode type) {
         this.bytes = bytes;
         this.type = type;
         id = hash(bytes);
@@ -43,7 +43,7 @@ public final class ValueSchema {
         values = Codec.ofShape(shape);
     }
 
-    public static ValueSchema of(ValueType type) {
+    public static ValueSchema of(SchemaTypeNode type) {
         return new ValueSchema(SchemaSerializer.encode(type), type);
     }
 

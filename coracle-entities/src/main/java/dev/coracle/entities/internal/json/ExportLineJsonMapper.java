@@ -5,8 +5,8 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.StreamWriteFeature;
 import dev.coracle.Codec;
 import dev.coracle.entities.internal.conversion.DeclaredSchemaChanges;
+import dev.coracle.entities.internal.conversion.SchemaTypeNode;
 import dev.coracle.entities.internal.conversion.ValueSchema;
-import dev.coracle.entities.internal.conversion.ValueType;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.ExportLine;
 import dev.coracle.entities.internal.format.SchemaHistory;
@@ -81,13 +81,13 @@ public final class ExportLineJsonMapper {
     /** Writes one line, with its line break. */
     public void write(ExportLine line, JsonGenerator out) throws IOException {
         var generic = (Map.Entry<?, ?>) Objects.requireNonNull(LINES.values.decode(ExportLine.CODEC.encode(line)));
-        ValueType type = Objects.requireNonNull(LINES.type.field((String) generic.getKey()))
+        SchemaTypeNode type = Objects.requireNonNull(LINES.type.field((String) generic.getKey()))
                 .type();
         List<?> components = (List<?>) generic.getValue();
         out.writeStartObject();
         out.writeStringField("kind", kindOf(type.name));
         for (int i = 0; i < components.size(); i++) {
-            ValueType.Field field = type.fields.get(i);
+            SchemaTypeNode.Field field = type.fields.get(i);
             if (components.get(i) instanceof byte[] value) {
                 writeValue(
                         field.name(),
@@ -142,14 +142,14 @@ public final class ExportLineJsonMapper {
     }
 
     /**
-     * Converts a JSON object from {@link JsonInput} to an export line. If the object is the file's header, its schemas
+     * Converts a JSON object from {@link JsonObjectReader} to an export line. If the object is the file's header, its schemas
      * are used for all later lines.
      *
      * @throws IllegalArgumentException with a message that begins with the name of the invalid field
      */
     public ExportLine read(Map<String, @Nullable Object> object) {
         Object kind = Objects.requireNonNullElse(object.remove("kind"), "state");
-        ValueType.Field permitted = LINES.type.fields.stream()
+        SchemaTypeNode.Field permitted = LINES.type.fields.stream()
                 .filter(field -> kindOf(field.name()).equals(kind))
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException("kind: " + EntityStringValidator.quoted(kind.toString())
@@ -160,7 +160,7 @@ public final class ExportLineJsonMapper {
         }
         Map<String, @Nullable Object> unread = new LinkedHashMap<>(object);
         List<@Nullable Object> components = new ArrayList<>();
-        for (ValueType.Field field : permitted.type().fields) {
+        for (SchemaTypeNode.Field field : permitted.type().fields) {
             if (field.type().kind.equals("byte[]")) {
                 components.add(readValue(field.name(), object));
                 unread.remove(field.name() + "Schema");

@@ -1,7 +1,7 @@
 package dev.coracle.entities.internal.json;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import dev.coracle.entities.internal.conversion.ValueType;
+import dev.coracle.entities.internal.conversion.SchemaTypeNode;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *     default value
  */
 record ValueJsonConverter(boolean requiresPrimitives) {
-    static void write(ValueType type, @Nullable Object value, JsonGenerator out) throws IOException {
+    static void write(SchemaTypeNode type, @Nullable Object value, JsonGenerator out) throws IOException {
         if (value == null) {
             out.writeNull();
         } else if (value instanceof Map.Entry<?, ?> permitted) {
@@ -39,11 +39,11 @@ record ValueJsonConverter(boolean requiresPrimitives) {
         }
     }
 
-    private static void writeParts(ValueType type, List<?> parts, JsonGenerator out) throws IOException {
+    private static void writeParts(SchemaTypeNode type, List<?> parts, JsonGenerator out) throws IOException {
         boolean isMap = type.kind.equals("Map");
         if (isUnwrapped(type)) {
             write(typeAt(type, 0), parts.isEmpty() ? null : parts.get(0), out);
-        } else if (type.kind.equals(ValueType.RECORD) || (isMap && hasTextKeys(type, parts))) {
+        } else if (type.kind.equals(SchemaTypeNode.RECORD) || (isMap && hasTextKeys(type, parts))) {
             out.writeStartObject();
             for (int i = 0; i < parts.size(); i++) {
                 out.writeFieldName(
@@ -73,30 +73,31 @@ record ValueJsonConverter(boolean requiresPrimitives) {
      * Returns true if the type is an optional whose JSON is just its content, or null. This excludes an optional that
      * contains another optional, whose JSON is an array.
      */
-    private static boolean isUnwrapped(ValueType type) {
-        return type.kind.equals(ValueType.OPTIONAL) && !typeAt(type, 0).kind.equals(ValueType.OPTIONAL);
+    private static boolean isUnwrapped(SchemaTypeNode type) {
+        return type.kind.equals(SchemaTypeNode.OPTIONAL)
+                && !typeAt(type, 0).kind.equals(SchemaTypeNode.OPTIONAL);
     }
 
-    private static boolean hasTextKeys(ValueType map, List<?> parts) {
-        ValueType keys = typeAt(map, 0);
-        return (keys.isScalar() || keys.kind.equals(ValueType.ENUM))
+    private static boolean hasTextKeys(SchemaTypeNode map, List<?> parts) {
+        SchemaTypeNode keys = typeAt(map, 0);
+        return (keys.isScalar() || keys.kind.equals(SchemaTypeNode.ENUM))
                 && !keys.kind.equals("byte[]")
                 && IntStream.range(0, parts.size() / 2).allMatch(entry -> parts.get(2 * entry) != null);
     }
 
-    private static ValueType typeAt(ValueType type, int index) {
+    private static SchemaTypeNode typeAt(SchemaTypeNode type, int index) {
         return type.fields.get(index % type.fields.size()).type();
     }
 
     /**
-     * Converts JSON that {@link JsonInput} has parsed to a value of the given type.
+     * Converts JSON that {@link JsonObjectReader} has parsed to a value of the given type.
      *
      * @param step the value's field name or index within its parent, such as {@code .cents} or {@code [3]}
      * @throws IllegalArgumentException if the JSON does not fit the type. The message begins with the path to the
      *     invalid value
      */
     @Nullable
-    Object read(String step, ValueType type, @Nullable Object json) {
+    Object read(String step, SchemaTypeNode type, @Nullable Object json) {
         try {
             return read(type, json);
         } catch (IllegalArgumentException e) {
@@ -104,19 +105,19 @@ record ValueJsonConverter(boolean requiresPrimitives) {
         }
     }
 
-    private @Nullable Object read(ValueType type, @Nullable Object json) {
+    private @Nullable Object read(SchemaTypeNode type, @Nullable Object json) {
         if (json == null && !type.isPrimitive()) {
-            return type.kind.equals(ValueType.OPTIONAL) ? List.of() : null;
+            return type.kind.equals(SchemaTypeNode.OPTIONAL) ? List.of() : null;
         } else if (isUnwrapped(type)) {
             return Collections.singletonList(read(typeAt(type, 0), json));
         } else if (type.isContainer()) {
             return readElements(type, json);
-        } else if (type.kind.equals(ValueType.RECORD)) {
+        } else if (type.kind.equals(SchemaTypeNode.RECORD)) {
             return readRecord(type, json);
-        } else if (type.kind.equals(ValueType.ENUM)) {
+        } else if (type.kind.equals(SchemaTypeNode.ENUM)) {
             permitted(type, json);
             return json;
-        } else if (type.kind.equals(ValueType.SEALED)) {
+        } else if (type.kind.equals(SchemaTypeNode.SEALED)) {
             if (!(json instanceof Map<?, ?> object) || object.size() != 1) {
                 throw invalid(json, "an object whose only field is one of " + type.fieldNames());
             }
@@ -137,13 +138,13 @@ record ValueJsonConverter(boolean requiresPrimitives) {
         throw invalid(json, ScalarTextConverter.expectation(type.name));
     }
 
-    private List<@Nullable Object> readRecord(ValueType type, @Nullable Object json) {
+    private List<@Nullable Object> readRecord(SchemaTypeNode type, @Nullable Object json) {
         if (!(json instanceof Map<?, ?> object)) {
             throw invalid(json, "an object with the fields " + type.fieldNames());
         }
         requireKnownFields(".", type, object);
         List<@Nullable Object> values = new ArrayList<>();
-        for (ValueType.Field field : type.fields) {
+        for (SchemaTypeNode.Field field : type.fields) {
             if (object.containsKey(field.name())) {
                 values.add(read("." + field.name(), field.type(), object.get(field.name())));
             } else if (requiresPrimitives && field.type().isPrimitive()) {
@@ -156,7 +157,7 @@ record ValueJsonConverter(boolean requiresPrimitives) {
         return values;
     }
 
-    static void requireKnownFields(String prefix, ValueType type, Map<?, ?> object) {
+    static void requireKnownFields(String prefix, SchemaTypeNode type, Map<?, ?> object) {
         for (Object name : object.keySet()) {
             if (type.field((String) name) == null) {
                 throw new IllegalArgumentException(prefix + EntityStringValidator.shortened((String) name, 100)
@@ -165,7 +166,7 @@ record ValueJsonConverter(boolean requiresPrimitives) {
         }
     }
 
-    private List<@Nullable Object> readElements(ValueType type, @Nullable Object json) {
+    private List<@Nullable Object> readElements(SchemaTypeNode type, @Nullable Object json) {
         boolean isMap = type.kind.equals("Map");
         List<@Nullable Object> values = new ArrayList<>();
         if (isMap && json instanceof Map<?, ?> object) {
@@ -191,8 +192,8 @@ record ValueJsonConverter(boolean requiresPrimitives) {
         return values;
     }
 
-    private static ValueType permitted(ValueType choice, @Nullable Object name) {
-        ValueType.Field field = name instanceof String text ? choice.field(text) : null;
+    private static SchemaTypeNode permitted(SchemaTypeNode choice, @Nullable Object name) {
+        SchemaTypeNode.Field field = name instanceof String text ? choice.field(text) : null;
         if (field == null) {
             throw invalid(name, "one of " + choice.fieldNames());
         }

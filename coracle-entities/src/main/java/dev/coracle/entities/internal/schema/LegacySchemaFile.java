@@ -1,9 +1,9 @@
 package dev.coracle.entities.internal.schema;
 
 import dev.coracle.entities.internal.conversion.SchemaSerializer;
+import dev.coracle.entities.internal.conversion.SchemaTypeNode;
+import dev.coracle.entities.internal.conversion.SchemaTypeNode.Field;
 import dev.coracle.entities.internal.conversion.ValueSchema;
-import dev.coracle.entities.internal.conversion.ValueType;
-import dev.coracle.entities.internal.conversion.ValueType.Field;
 import dev.coracle.entities.internal.format.SchemaHistory;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -29,7 +29,7 @@ record LegacySchemaFile(List<Field> roles) {
         for (Field root : SchemaSerializer.decodeRoots(bytes)) {
             if (root.name().equals(PREFIX + "request")) {
                 for (Field request : root.type().fields) {
-                    ValueType single = root.type().permitting(new Field(request.name(), request.type()));
+                    SchemaTypeNode single = root.type().permitting(new Field(request.name(), request.type()));
                     roles.add(
                             new Field(SchemaHistory.REQUEST + request.name(), single, List.of(), request.isRemoved()));
                 }
@@ -42,12 +42,12 @@ record LegacySchemaFile(List<Field> roles) {
 
     /** Returns whether this file's schemas, except for removed ones, match those of the given version. */
     boolean describes(SchemaVersion version) {
-        Map<String, ValueType> present =
+        Map<String, SchemaTypeNode> present =
                 roles.stream().filter(role -> !role.isRemoved()).collect(Collectors.toMap(Field::name, Field::type));
         List<SchemaVersion.Role> own = version.roles(name -> name);
         return own.size() == present.size()
                 && own.stream().allMatch(role -> {
-                    ValueType type = present.get(role.name());
+                    SchemaTypeNode type = present.get(role.name());
                     return type != null && type.hasSameStructure(role.schema().type);
                 });
     }

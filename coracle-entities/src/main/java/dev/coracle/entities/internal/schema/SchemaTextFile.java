@@ -3,9 +3,9 @@ package dev.coracle.entities.internal.schema;
 import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.coracle.entities.internal.conversion.SchemaTypeNode;
+import dev.coracle.entities.internal.conversion.SchemaTypeNode.Field;
 import dev.coracle.entities.internal.conversion.ValueSchema;
-import dev.coracle.entities.internal.conversion.ValueType;
-import dev.coracle.entities.internal.conversion.ValueType.Field;
 import dev.coracle.entities.internal.format.SchemaHistory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -68,10 +68,10 @@ public final class SchemaTextFile {
         return text.toString();
     }
 
-    private static void print(String name, ValueType type, List<ValueType> parents, StringBuilder text) {
+    private static void print(String name, SchemaTypeNode type, List<SchemaTypeNode> parents, StringBuilder text) {
         text.append("  ".repeat(parents.size())).append(name);
         if (parents.contains(type)) {
-            boolean isConstant = type.kind.equals(ValueType.ENUM);
+            boolean isConstant = type.kind.equals(SchemaTypeNode.ENUM);
             text.append(isConstant ? "" : ": ^" + (parents.size() - parents.indexOf(type)))
                     .append('\n');
             return;
@@ -86,8 +86,8 @@ public final class SchemaTextFile {
     }
 
     private static RecordedSchemas parse(SchemaVersion version, String text, Path file) {
-        ValueType roles = new ValueType("", "");
-        List<ValueType> parents = new ArrayList<>(List.of(roles));
+        SchemaTypeNode roles = new SchemaTypeNode("", "");
+        List<SchemaTypeNode> parents = new ArrayList<>(List.of(roles));
         List<String> lines = text.lines().map(String::stripTrailing).toList();
         for (int i = 0; i < lines.size(); i++) {
             if (!lines.get(i).isEmpty() && !lines.get(i).startsWith("#") && !addLine(lines.get(i), parents)) {
@@ -121,7 +121,7 @@ public final class SchemaTextFile {
      * Parses a line as a field, and adds that field to its enclosing type in {@code parents}. Returns false if the line
      * is invalid.
      */
-    private static boolean addLine(String line, List<ValueType> parents) {
+    private static boolean addLine(String line, List<SchemaTypeNode> parents) {
         Matcher parts = LINE.matcher(line);
         if (line.length() > 4 * MAX_DEPTH || !parts.matches()) {
             return false;
@@ -132,9 +132,9 @@ public final class SchemaTextFile {
             return false;
         }
         parents.subList(depth + 1, parents.size()).clear();
-        ValueType type = parts.group(4) == null
+        SchemaTypeNode type = parts.group(4) == null
                 ? parents.get(depth + 1 - up)
-                : new ValueType(parts.group(4), parts.group(parts.group(5) == null ? 4 : 5));
+                : new SchemaTypeNode(parts.group(4), parts.group(parts.group(5) == null ? 4 : 5));
         parents.get(depth).fields.add(new Field(parts.group(2) == null ? "" : parts.group(2), type));
         if (parts.group(4) != null) {
             parents.add(type);

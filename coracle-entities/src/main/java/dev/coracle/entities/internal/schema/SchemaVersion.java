@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.coracle.entities.Command;
 import dev.coracle.entities.internal.conversion.DeclaredSchemaChanges;
+import dev.coracle.entities.internal.conversion.SchemaTypeNode;
 import dev.coracle.entities.internal.conversion.ValueMigration;
 import dev.coracle.entities.internal.conversion.ValueSchema;
-import dev.coracle.entities.internal.conversion.ValueType;
 import dev.coracle.entities.internal.format.SchemaHistory;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -74,9 +74,9 @@ public final class SchemaVersion {
         formerTables = declarations.formerTables();
         state = versioned.apply(type.states());
         requests = versioned.apply(registry.values());
-        ValueType root = requests.schema.type;
+        SchemaTypeNode root = requests.schema.type;
         registry.results().forEach((requestClass, result) -> {
-            ValueType.Field field = Objects.requireNonNull(root.field(requestClass.getSimpleName()));
+            SchemaTypeNode.Field field = Objects.requireNonNull(root.field(requestClass.getSimpleName()));
             RequestClass request = new RequestClass(
                     field.name(),
                     Command.class.isAssignableFrom(requestClass),

@@ -5,7 +5,7 @@ import dev.coracle.World;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.hosts.replicas.GroupTypeRegistry;
 import dev.coracle.internal.hosts.replicas.HostWideReplicaStorage;
-import dev.coracle.internal.hosts.replicas.ReplicaSet;
+import dev.coracle.internal.hosts.replicas.LocalReplicaRegistry;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.GroupAddressBook;
@@ -31,7 +31,7 @@ public record GroupAdminOperations(
             DeferredRaftNodeReference root,
             long clusterId,
             GroupCatalogueUpdater editor,
-            ReplicaSet replicas,
+            LocalReplicaRegistry replicas,
             GroupTypeRegistry types,
             HostWideReplicaStorage files,
             World.Worker diskWorker,

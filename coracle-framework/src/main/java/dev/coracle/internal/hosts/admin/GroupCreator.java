@@ -11,7 +11,7 @@ import dev.coracle.internal.command.AwaitLeaderTask;
 import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import dev.coracle.internal.hosts.planner.PlacementPlanner;
 import dev.coracle.internal.hosts.replicas.GroupTypeRegistry;
-import dev.coracle.internal.hosts.replicas.ReplicaSet;
+import dev.coracle.internal.hosts.replicas.LocalReplicaRegistry;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RetryingRequest;
@@ -56,7 +56,7 @@ public final class GroupCreator {
     }
 
     private final GroupCatalogueUpdater editor;
-    private final ReplicaSet replicas;
+    private final LocalReplicaRegistry replicas;
     private final GroupTypeRegistry types;
     private final RandomGenerator random;
     private final AtomicInteger open = new AtomicInteger();
@@ -69,7 +69,11 @@ public final class GroupCreator {
 
     private boolean busy;
 
-    GroupCreator(GroupCatalogueUpdater editor, ReplicaSet replicas, GroupTypeRegistry types, RandomGenerator random) {
+    GroupCreator(
+            GroupCatalogueUpdater editor,
+            LocalReplicaRegistry replicas,
+            GroupTypeRegistry types,
+            RandomGenerator random) {
         this.editor = editor;
         this.replicas = replicas;
         this.types = types;

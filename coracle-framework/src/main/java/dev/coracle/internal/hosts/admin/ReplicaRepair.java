@@ -5,8 +5,8 @@ import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.hosts.replicas.LocalReplicaRegistry;
 import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
-import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.internal.membership.RemoveMemberTask;
 import dev.coracle.internal.request.LeaderRequestRouter;
@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
 public final class ReplicaRepair {
     private final long host;
     private final GroupCatalogueUpdater editor;
-    private final ReplicaSet replicas;
+    private final LocalReplicaRegistry replicas;
 
-    ReplicaRepair(long host, GroupCatalogueUpdater editor, ReplicaSet replicas) {
+    ReplicaRepair(long host, GroupCatalogueUpdater editor, LocalReplicaRegistry replicas) {
         this.host = host;
         this.editor = editor;
         this.replicas = replicas;

@@ -13,8 +13,8 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.replicas.HostWideReplicaStorage;
+import dev.coracle.internal.hosts.replicas.LocalReplicaRegistry;
 import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
-import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.Reply;
@@ -69,7 +69,7 @@ public final class RestoredLogReceiver {
 
     private final long host;
     private final GroupCatalogueUpdater editor;
-    private final ReplicaSet replicas;
+    private final LocalReplicaRegistry replicas;
     private final HostWideReplicaStorage files;
     private final World.Worker worker;
 
@@ -85,7 +85,7 @@ public final class RestoredLogReceiver {
     RestoredLogReceiver(
             long host,
             GroupCatalogueUpdater editor,
-            ReplicaSet replicas,
+            LocalReplicaRegistry replicas,
             HostWideReplicaStorage files,
             World.Worker worker) {
         this.host = host;

@@ -5,9 +5,9 @@ import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.replicas.HostWideReplicaStorage;
+import dev.coracle.internal.hosts.replicas.LocalReplicaRegistry;
 import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
 import dev.coracle.internal.hosts.replicas.ReplicaRecoveryInfo;
-import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.raft.EntryId;
 import java.util.Map;
@@ -42,7 +42,7 @@ public final class SurvivingReplicaVerifier {
 
     private final long host;
     private final GroupCatalogueUpdater editor;
-    private final ReplicaSet replicas;
+    private final LocalReplicaRegistry replicas;
     private final HostWideReplicaStorage files;
     private final World.Worker diskWorker;
 
@@ -52,7 +52,7 @@ public final class SurvivingReplicaVerifier {
     SurvivingReplicaVerifier(
             long host,
             GroupCatalogueUpdater editor,
-            ReplicaSet replicas,
+            LocalReplicaRegistry replicas,
             HostWideReplicaStorage files,
             World.Worker diskWorker) {
         this.host = host;

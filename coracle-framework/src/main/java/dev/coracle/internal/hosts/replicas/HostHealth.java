@@ -53,7 +53,7 @@ public final class HostHealth implements HostedGroupsStatus {
     private final Supplier<GroupCatalogueState> catalogue;
     private final ReplacementHostReadinessGate copies;
     private final ReplicaPlacementCoordinator placement;
-    private final ReplicaSet replicas;
+    private final LocalReplicaRegistry replicas;
     private final ReplicaStatusCollector reports;
     private final ReplicaReportCollector survey;
     private final MemberClockAndTimeouts timing;
@@ -77,7 +77,7 @@ public final class HostHealth implements HostedGroupsStatus {
             Supplier<GroupCatalogueState> catalogue,
             ReplacementHostReadinessGate copies,
             ReplicaPlacementCoordinator placement,
-            ReplicaSet replicas,
+            LocalReplicaRegistry replicas,
             ReplicaStatusCollector reports,
             ReplicaReportCollector survey,
             MemberClockAndTimeouts timing,

@@ -5,7 +5,7 @@ import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.member.GroupMemberAssembler;
 import dev.coracle.internal.request.LeaderRequestRouter;
-import dev.coracle.internal.request.RequestOrigin;
+import dev.coracle.internal.request.RequestEntryPoint;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * host. The host need not have a replica of that group.
  */
 record HostRequestRouteProvider(LeaderRequestRouter route, ReplicaLifecycleManager slot, DeferredRaftNodeReference host)
-        implements RequestOrigin {
+        implements RequestEntryPoint {
     @Override
     public <T extends @Nullable Object> RequestPromise<T> newPromise() {
         return slot.threads().callbacks().newPromise();

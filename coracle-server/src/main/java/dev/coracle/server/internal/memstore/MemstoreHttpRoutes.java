@@ -251,7 +251,7 @@ public final class MemstoreHttpRoutes implements StateMachineHttpRoutes {
     private void digest(Context context) {
         long applied = member.get().status().applied();
         read(context, MapStateMachine::snapshot, snapshot -> {
-            MapDigest digest = MapDigest.of(snapshot);
+            MapSnapshotChecksum digest = MapSnapshotChecksum.of(snapshot);
             HttpExchangeUtils.json(
                     context,
                     "{\"applied\":" + applied + ",\"entries\":" + digest.entries() + ",\"sha256\":\"" + digest.sha256()

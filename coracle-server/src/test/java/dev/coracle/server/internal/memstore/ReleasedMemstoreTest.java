@@ -131,7 +131,7 @@ class ReleasedMemstoreTest {
             ImmutableLongToStringMap map =
                     raft.read(InMemoryMapStateMachine::pin).get();
             assertThat(String.valueOf(map.size())).isEqualTo(contents.get("entries"));
-            assertThat(MapDigest.of(out -> InMemoryMapStateMachine.write(map, out))
+            assertThat(MapSnapshotChecksum.of(out -> InMemoryMapStateMachine.write(map, out))
                             .sha256())
                     .isEqualTo(contents.get("sha256"));
             assertThat(raft.members()).hasSize(1);
@@ -192,8 +192,9 @@ class ReleasedMemstoreTest {
 
     private static void assertHas(
             Raft<MapCommand, Boolean, RocksDbMapStateMachine> member, Map<String, String> contents) throws Exception {
-        assertThat(member.read(store -> MapDigest.of(store.snapshot())).get())
-                .isEqualTo(new MapDigest(Long.parseLong(contents.get("entries")), contents.get("sha256")));
+        assertThat(member.read(store -> MapSnapshotChecksum.of(store.snapshot()))
+                        .get())
+                .isEqualTo(new MapSnapshotChecksum(Long.parseLong(contents.get("entries")), contents.get("sha256")));
         for (Map.Entry<String, String> each : contents.entrySet()) {
             if (each.getKey().startsWith("value.")) {
                 long key = Long.parseUnsignedLong(each.getKey().substring("value.".length()));

@@ -38,9 +38,10 @@ class RocksDbMapStateMachineTest {
                     assertThat(disk.after(after, 3, 5)).isEqualTo(heap.after(after, 3, 5));
                 }
             }
-            assertThat(MapDigest.of(disk.snapshot()))
-                    .isEqualTo(new MapDigest(
-                            heap.pin().size(), MapDigest.of(heap.snapshot()).sha256()));
+            assertThat(MapSnapshotChecksum.of(disk.snapshot()))
+                    .isEqualTo(new MapSnapshotChecksum(
+                            heap.pin().size(),
+                            MapSnapshotChecksum.of(heap.snapshot()).sha256()));
         } finally {
             disk.close();
         }

@@ -47,7 +47,7 @@ public final class LeaseKeeper {
     private final String processName;
 
     /** The most recent lease, whose grant may still be pending. */
-    private @Nullable CompletableFuture<ProcessLease> newest;
+    private @Nullable CompletableFuture<ClientSideLease> newest;
 
     private boolean closed;
 
@@ -70,7 +70,7 @@ public final class LeaseKeeper {
     }
 
     /** Returns the current lease if it is still valid, and otherwise requests a new one. */
-    synchronized CompletableFuture<ProcessLease> lease() {
+    synchronized CompletableFuture<ClientSideLease> lease() {
         if (closed) {
             return CompletableFuture.failedFuture(StoreExceptionFactory.stopped());
         }
@@ -90,22 +90,22 @@ public final class LeaseKeeper {
         return Collections.min(List.of(ttl.dividedBy(2), limit));
     }
 
-    private ProcessLease keep(StoreResponse.OfLease granted, long sentNanos) {
+    private ClientSideLease keep(StoreResponse.OfLease granted, long sentNanos) {
         LockOwnerInfoPublisher presence =
                 new LockOwnerInfoPublisher(granted.lease().id(), processName, requests);
-        ProcessLease lease = new ProcessLease(granted, sentNanos, presence, clock);
+        ClientSideLease lease = new ClientSideLease(granted, sentNanos, presence, clock);
         scheduler.schedule(new Renewals(lease, sentNanos)::tick, 0);
         return lease;
     }
 
-    private synchronized Optional<ProcessLease> granted() {
+    private synchronized Optional<ClientSideLease> granted() {
         return newest == null || !newest.isDone() || newest.isCompletedExceptionally()
                 ? Optional.empty()
                 : Optional.of(newest.join());
     }
 
-    Map<Long, ProcessLease.Held> holdsByToken() {
-        Map<Long, ProcessLease.Held> holds = new HashMap<>();
+    Map<Long, ClientSideLease.Held> holdsByToken() {
+        Map<Long, ClientSideLease.Held> holds = new HashMap<>();
         granted().ifPresent(lease -> lease.holds().forEach(held -> holds.put(held.token(), held)));
         return holds;
     }
@@ -115,7 +115,7 @@ public final class LeaseKeeper {
      * lost.
      */
     public CompletableFuture<?> checkHolds() {
-        Optional<ProcessLease> lease = granted();
+        Optional<ClientSideLease> lease = granted();
         return lease.isPresent()
                 ? new LockOwnershipVerifier(lease.get(), requests, ttl).round()
                 : CompletableFuture.completedFuture(true);
@@ -123,7 +123,7 @@ public final class LeaseKeeper {
 
     /** Abandons and revokes the lease, so that its locks are released immediately. */
     CompletableFuture<?> close(Duration timeout) {
-        CompletableFuture<ProcessLease> last;
+        CompletableFuture<ClientSideLease> last;
         synchronized (this) {
             closed = true;
             last = newest;
@@ -141,12 +141,12 @@ public final class LeaseKeeper {
 
     /** Renews one lease periodically, until the lease is lost or abandoned. Used only on the timer thread. */
     private final class Renewals {
-        private final ProcessLease lease;
+        private final ClientSideLease lease;
         private final List<Renewal> unanswered = new ArrayList<>();
         private final LockOwnershipVerifier checks;
         private long nextNanos;
 
-        Renewals(ProcessLease lease, long grantSentNanos) {
+        Renewals(ClientSideLease lease, long grantSentNanos) {
             this.lease = lease;
             checks = new LockOwnershipVerifier(lease, requests, ttl);
             nextNanos = grantSentNanos + ttl.toNanos() / 4;
@@ -201,7 +201,7 @@ public final class LeaseKeeper {
             } else {
                 // The lease has ended, or the cluster was restored from a backup. Abandon the lease in both cases. Even
                 // if the backup contained the lease, it may lack this process's current lock keys.
-                lease.abandon(ProcessLease.ENDED);
+                lease.abandon(ClientSideLease.ENDED);
             }
             return true;
         }

@@ -198,7 +198,7 @@ final class LockAcquisition {
                 onError);
     }
 
-    private void enqueue(ProcessLease lease) {
+    private void enqueue(ClientSideLease lease) {
         LockQueueEntry claim = claims.create(lease, admission);
         Op.Txn txn = admission.entry(Op.put(claim.waitingKey, value).withLease(lease.id), timeoutNanos != 0);
         if (outcome.isDone() || !lease.maybeAdd(claim)) {

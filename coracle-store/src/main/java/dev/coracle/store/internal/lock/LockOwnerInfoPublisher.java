@@ -135,7 +135,7 @@ final class LockOwnerInfoPublisher {
      * Updates the keys that show this process's name and when it acquired its locks. Sends at most one request per
      * second.
      */
-    void tick(ProcessLease holder) {
+    void tick(ClientSideLease holder) {
         if (!request.isDone() || scheduler.nanoTime() - nextNanos < 0) {
             return;
         }
@@ -145,7 +145,7 @@ final class LockOwnerInfoPublisher {
             written.replaceAll((group, tokens) -> Set.of());
         }
         long nowNanos = scheduler.nanoTime();
-        Map<Long, List<ProcessLease.Held>> groups = holder.holds().stream()
+        Map<Long, List<ClientSideLease.Held>> groups = holder.holds().stream()
                 .filter(held -> nowNanos - held.sinceNanos() >= MIN_AGE_NANOS)
                 .collect(Collectors.groupingBy(
                         held -> LockOwnerKeyFormat.groupOf(held.token()), TreeMap::new, Collectors.toList()));
@@ -166,12 +166,12 @@ final class LockOwnerInfoPublisher {
         return status.liveBytes() < status.limits().liveBytes() / 10 * 9 - 4096;
     }
 
-    private void write(List<Long> ended, Map<Long, List<ProcessLease.Held>> groups) {
+    private void write(List<Long> ended, Map<Long, List<ClientSideLease.Held>> groups) {
         List<Op> ops = new ArrayList<>();
         ended.forEach(group -> ops.add(Op.delete(Span.of(LockOwnerKeyFormat.times(lease, group)))));
         Map<Long, Set<Long>> news = new TreeMap<>();
         groups.forEach((group, holds) -> {
-            Set<Long> tokens = holds.stream().map(ProcessLease.Held::token).collect(Collectors.toSet());
+            Set<Long> tokens = holds.stream().map(ClientSideLease.Held::token).collect(Collectors.toSet());
             if (ops.size() < MAX_GROUPS
                     && !written.computeIfAbsent(group, unused -> Set.of()).containsAll(tokens)) {
                 ops.add(Op.put(LockOwnerKeyFormat.times(lease, group), LockOwnerKeyFormat.encode(holds))

@@ -37,7 +37,7 @@ final class LockOwnerKeyFormat {
         return ByteString.copyFromUtf8(PREFIX + Long.toHexString(lease) + ":" + group);
     }
 
-    static ByteString encode(List<ProcessLease.Held> holds) {
+    static ByteString encode(List<ClientSideLease.Held> holds) {
         return ByteString.copyFromUtf8(holds.stream()
                 .map(held -> held.token() + "=" + held.sinceMillis() + "\n")
                 .collect(Collectors.joining()));

@@ -33,7 +33,7 @@ final class LockOwnerResolver {
     private final Keys keys;
     private final LeaseKeeper keeper;
     private final Map<ByteString, CompletableFuture<Optional<String>>> values = new ConcurrentHashMap<>();
-    private final Map<Long, ProcessLease.Held> ownHolds;
+    private final Map<Long, ClientSideLease.Held> ownHolds;
 
     LockOwnerResolver(Keys keys, LeaseKeeper keeper) {
         this.keys = keys;
@@ -72,7 +72,7 @@ final class LockOwnerResolver {
 
     private CompletableFuture<Optional<Instant>> since(KeyValue entry) {
         long token = entry.createRevision();
-        ProcessLease.Held own = ownHolds.get(token);
+        ClientSideLease.Held own = ownHolds.get(token);
         return own != null && own.claim().key.equals(entry.key())
                 ? CompletableFuture.completedFuture(Optional.of(Instant.ofEpochMilli(own.sinceMillis())))
                 : value(LockOwnerKeyFormat.times(entry.lease(), LockOwnerKeyFormat.groupOf(token)))

@@ -40,7 +40,7 @@ final class LockOwnershipVerifier {
      */
     private static final int MAX_ROUNDS = 3;
 
-    private final ProcessLease lease;
+    private final ClientSideLease lease;
     private final StoreRequestSender requests;
     private final StoreCallbackScheduler scheduler;
     private final long ttlNanos;
@@ -57,7 +57,7 @@ final class LockOwnershipVerifier {
     private final List<CompletableFuture<?>> rounds = new ArrayList<>();
     private long nextNanos;
 
-    LockOwnershipVerifier(ProcessLease lease, StoreRequestSender requests, Duration ttl) {
+    LockOwnershipVerifier(ClientSideLease lease, StoreRequestSender requests, Duration ttl) {
         this.lease = lease;
         this.requests = requests;
         scheduler = requests.scheduler();
@@ -88,7 +88,7 @@ final class LockOwnershipVerifier {
      * Checks that this process still owns each lock that it acquired under the lease. May be called from any thread.
      */
     CompletableFuture<?> round() {
-        List<ProcessLease.Held> holds = lease.holds();
+        List<ClientSideLease.Held> holds = lease.holds();
         CompletableFuture<?>[] lanes = new CompletableFuture<?>[READS_AT_ONCE];
         for (int i = 0; i < lanes.length; i++) {
             CompletableFuture<Boolean> lane = new CompletableFuture<>();
@@ -98,14 +98,14 @@ final class LockOwnershipVerifier {
         return CompletableFuture.allOf(lanes);
     }
 
-    private void check(List<ProcessLease.Held> holds, int from, CompletableFuture<Boolean> lane) {
+    private void check(List<ClientSideLease.Held> holds, int from, CompletableFuture<Boolean> lane) {
         // Stop once all held locks have been checked. A process that is only waiting for a lock still sends one read,
         // to confirm that it can get current data from the store.
         if (from >= holds.size() && (from > 0 || !lease.hasClaims())) {
             lane.complete(true);
             return;
         }
-        List<ProcessLease.Held> batch = holds.subList(from, Math.min(holds.size(), from + KEYS_PER_READ));
+        List<ClientSideLease.Held> batch = holds.subList(from, Math.min(holds.size(), from + KEYS_PER_READ));
         List<Op> reads = new ArrayList<>();
         batch.forEach(held -> reads.add(Op.get(Span.of(held.claim().key)).withContent(Op.Get.Content.KEYS)));
         reads.add(Op.get(Span.of(LockOwnerKeyFormat.name(lease.id))).withContent(Op.Get.Content.COUNT));
@@ -123,7 +123,7 @@ final class LockOwnershipVerifier {
                 StoreCallbackScheduler.failing(lane));
     }
 
-    private void onRead(List<ProcessLease.Held> batch, List<Result> results) {
+    private void onRead(List<ClientSideLease.Held> batch, List<Result> results) {
         boolean named = ((Result.Get) results.get(batch.size())).count() > 0;
         // The store has no key with this process's name. That is an anomaly only if the process holds a lock, because
         // the name is written together with the first lock key. A waiting process may not have written either yet.
@@ -131,7 +131,7 @@ final class LockOwnershipVerifier {
             lease.presence.onMissing();
         }
         for (int i = 0; i < batch.size(); i++) {
-            ProcessLease.Held held = batch.get(i);
+            ClientSideLease.Held held = batch.get(i);
             boolean exists = ((Result.Get) results.get(i))
                     .first()
                     .filter(entry -> entry.createRevision() == held.token())

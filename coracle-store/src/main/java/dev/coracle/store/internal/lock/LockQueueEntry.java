@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * deleted or its lease must be abandoned. Otherwise the key would block the lock for as long as the process lives.
  */
 final class LockQueueEntry {
-    final ProcessLease lease;
+    final ClientSideLease lease;
 
     /** The key that represents this entry in the store while it holds the lock. */
     final ByteString key;
@@ -58,7 +58,7 @@ final class LockQueueEntry {
     private volatile boolean foundDeleted;
 
     LockQueueEntry(
-            ProcessLease lease,
+            ClientSideLease lease,
             ByteString key,
             ByteString waitingKey,
             StoreRequestSender requests,
@@ -102,7 +102,7 @@ final class LockQueueEntry {
                     thrown -> onPlaced(null, RaftException.of(thrown), result));
             return result;
         } catch (RuntimeException | Error thrown) {
-            lease.invalidate(ProcessLease.ERROR);
+            lease.invalidate(ClientSideLease.ERROR);
             placed.complete(false);
             throw thrown;
         }
@@ -113,7 +113,7 @@ final class LockQueueEntry {
         if (failure == null) {
             StoreResponse.Ran ran = (StoreResponse.Ran) Objects.requireNonNull(reply);
             if (ran.clusterId() != lease.clusterId) {
-                lease.abandon(ProcessLease.ENDED);
+                lease.abandon(ClientSideLease.ENDED);
             }
             placed.complete(ran.result().succeeded());
             result.complete(ran.result());
@@ -124,7 +124,7 @@ final class LockQueueEntry {
             // Abandon the lease, so that such a key expires with the lease.
             lease.abandon("the outcome of another attempt on its lease is unknown");
         } else if (StoreExceptionFactory.is(StoreException.Kind.LEASE_NOT_FOUND, failure)) {
-            lease.abandon(ProcessLease.ENDED);
+            lease.abandon(ClientSideLease.ENDED);
         }
         placed.complete(false);
         result.completeExceptionally(failure);
@@ -139,7 +139,7 @@ final class LockQueueEntry {
             try {
                 scheduler.whenDone(placed, this::delete);
             } catch (RuntimeException | Error thrown) {
-                lease.invalidate(ProcessLease.ERROR);
+                lease.invalidate(ClientSideLease.ERROR);
                 withdrawn.complete(false);
                 throw thrown;
             }

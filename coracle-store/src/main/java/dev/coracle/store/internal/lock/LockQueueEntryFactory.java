@@ -25,7 +25,7 @@ final class LockQueueEntryFactory {
         deletes = new LockRequestThrottle(requests.scheduler());
     }
 
-    LockQueueEntry create(ProcessLease lease, LockGrantPolicy admission) {
+    LockQueueEntry create(ClientSideLease lease, LockGrantPolicy admission) {
         ByteString id = ByteString.copyFromUtf8(Long.toHexString(lease.id) + "-" + numbers.incrementAndGet());
         ByteString key = admission.holders().key().concat(id);
         return new LockQueueEntry(lease, key, admission.waiters().key().concat(id), requests, puts, deletes);

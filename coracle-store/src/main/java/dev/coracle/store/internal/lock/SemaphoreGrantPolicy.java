@@ -261,7 +261,7 @@ final class SemaphoreGrantPolicy implements LockGrantPolicy {
             step(request, reply -> {
                 StoreResponse.Ran ran = (StoreResponse.Ran) reply;
                 if (ran.clusterId() != claim.lease.clusterId) {
-                    claim.lease.abandon(ProcessLease.ENDED);
+                    claim.lease.abandon(ClientSideLease.ENDED);
                     token.complete(OptionalLong.empty());
                 } else if (ran.result().succeeded()) {
                     stillWaiting.accept(ran.result());

@@ -11,7 +11,7 @@ import dev.coracle.effects.Publisher;
 import dev.coracle.testkit.internal.operations.AdminOperationListener;
 import dev.coracle.testkit.internal.operations.ApplicationRelease;
 import dev.coracle.testkit.internal.operations.ApplicationUnderTest;
-import dev.coracle.testkit.internal.operations.HostInfrastructure;
+import dev.coracle.testkit.internal.operations.TestClusterMachines;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -51,7 +51,7 @@ public final class SimulatedBank implements ApplicationUnderTest {
     private volatile int newestVersion;
 
     public SimulatedBank(
-            HostInfrastructure site,
+            TestClusterMachines site,
             Function<BankBusinessLogic, AccountStateMachine> accounts,
             SplittableRandom random) {
         this.accounts = accounts;

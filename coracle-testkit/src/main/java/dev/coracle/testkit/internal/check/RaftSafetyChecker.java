@@ -36,7 +36,7 @@ public final class RaftSafetyChecker {
 
     private final ViolationSink violations;
     private final Promises promises = new Promises();
-    private final Map<Long, DurableLog> disks = new TreeMap<>();
+    private final Map<Long, LogAfterPowerLoss> disks = new TreeMap<>();
     private final Map<EntryId, Long> entries = new HashMap<>();
     private final Map<Long, Long> leaders = new HashMap<>();
     private final Map<Long, Long> incarnations = new HashMap<>();
@@ -67,7 +67,7 @@ public final class RaftSafetyChecker {
      * the member has never run.
      */
     @Nullable
-    DurableLog disk(long id) {
+    LogAfterPowerLoss disk(long id) {
         return disks.get(id);
     }
 
@@ -115,7 +115,8 @@ public final class RaftSafetyChecker {
      *
      * @param incarnation a number that uniquely identifies the member's data directory
      */
-    public void onRun(long id, long incarnation, Function<DurableLog.Listener, DurableLog> log, NodeView view) {
+    public void onRun(
+            long id, long incarnation, Function<LogAfterPowerLoss.Listener, LogAfterPowerLoss> log, NodeView view) {
         Long known = incarnations.putIfAbsent(id, incarnation);
         if (known != null && known != incarnation) {
             violations.report(
@@ -123,11 +124,11 @@ public final class RaftSafetyChecker {
                     "node " + id + " runs on another data directory than before: " + Long.toHexString(incarnation)
                             + " after " + Long.toHexString(known));
         }
-        DurableLog before = disks.get(id);
-        DurableLog now = log.apply(new DurableLog.Listener() {
+        LogAfterPowerLoss before = disks.get(id);
+        LogAfterPowerLoss now = log.apply(new LogAfterPowerLoss.Listener() {
             @Override
             public void onEntry(long index, long term, long previousTerm, long hash) {
-                if (hash != DurableLog.UNKNOWN_HASH) {
+                if (hash != LogAfterPowerLoss.UNKNOWN_HASH) {
                     checkEntry(id, index, term, hash);
                 }
             }
@@ -173,7 +174,7 @@ public final class RaftSafetyChecker {
         }
     }
 
-    private void compare(long id, DurableLog before, DurableLog now) {
+    private void compare(long id, LogAfterPowerLoss before, LogAfterPowerLoss now) {
         boolean sameVote =
                 now.currentTerm() != before.currentTerm() || before.vote() == 0 || now.vote() == before.vote();
         if (now.currentTerm() < before.currentTerm() || !sameVote) {
@@ -213,7 +214,7 @@ public final class RaftSafetyChecker {
         }
     }
 
-    private boolean isCommitted(DurableLog log, long index) {
+    private boolean isCommitted(LogAfterPowerLoss log, long index) {
         return index <= committedUpTo && committedTerms[(int) index] == log.term(index);
     }
 
@@ -270,7 +271,7 @@ public final class RaftSafetyChecker {
             violations.report(Invariant.ONE_VOTE_A_TERM, String.valueOf(broken.getMessage()));
         }
         if (message instanceof Message.AppendReply reply && !reply.reject()) {
-            DurableLog disk = refreshed(message.from());
+            LogAfterPowerLoss disk = refreshed(message.from());
             if (disk != null
                     && Math.max(disk.lastIndex(), disk.snapshotIndex()) < reply.index()
                     && !isReplaced(disk, reply.term())) {
@@ -291,12 +292,12 @@ public final class RaftSafetyChecker {
      * leader may have overwritten the entries of {@code term}. A late acknowledgment of those entries is harmless,
      * because a majority already rejects the leader of {@code term}.
      */
-    private static boolean isReplaced(DurableLog disk, long term) {
+    private static boolean isReplaced(LogAfterPowerLoss disk, long term) {
         return disk.term(disk.lastIndex()) > term;
     }
 
     private void requireVote(long voter, long term, long candidate) {
-        DurableLog disk = refreshed(voter);
+        LogAfterPowerLoss disk = refreshed(voter);
         if (disk != null && (disk.currentTerm() < term || (disk.currentTerm() == term && disk.vote() != candidate))) {
             violations.report(
                     Invariant.DURABLE_BEFORE_SAID,
@@ -308,8 +309,8 @@ public final class RaftSafetyChecker {
 
     /** Reads any newly synced records of a member's log, and returns that log; null if the member has not run yet. */
     @Nullable
-    public DurableLog refreshed(long id) {
-        DurableLog disk = disks.get(id);
+    public LogAfterPowerLoss refreshed(long id) {
+        LogAfterPowerLoss disk = disks.get(id);
         if (disk != null) {
             disk.refresh();
         }
@@ -323,7 +324,7 @@ public final class RaftSafetyChecker {
 
     /** Tells whether member {@code id} has durably stored its log up to and including {@code index}. */
     public boolean hasStored(long id, long index) {
-        DurableLog disk = refreshed(id);
+        LogAfterPowerLoss disk = refreshed(id);
         return disk != null && disk.lastIndex() >= index;
     }
 
@@ -355,7 +356,7 @@ public final class RaftSafetyChecker {
             }
             return false;
         }
-        DurableLog disk = refreshed(id);
+        LogAfterPowerLoss disk = refreshed(id);
         if (disk == null || !copied.isEmpty()) {
             return true;
         }
@@ -395,9 +396,9 @@ public final class RaftSafetyChecker {
             voters.addAll(each);
         }
         int count = 0;
-        @Nullable DurableLog holder = null;
+        @Nullable LogAfterPowerLoss holder = null;
         for (long voter : voters) {
-            DurableLog disk = refreshed(voter);
+            LogAfterPowerLoss disk = refreshed(voter);
             if (disk != null && disk.term(index) == term) {
                 count++;
                 holder = disk;

@@ -34,9 +34,9 @@ public final class SharedLogReader implements WalReader.Records {
 
     private final SimDisk disk;
     private final long key;
-    private final DurableLog.Listener listener;
+    private final LogAfterPowerLoss.Listener listener;
     private final WalReader journal;
-    private final DurableLog log;
+    private final LogAfterPowerLoss log;
 
     /** The journal's entries after the last journal snapshot that was read, by index. */
     private final TreeMap<Long, ByteBuffer> entries = new TreeMap<>();
@@ -60,19 +60,19 @@ public final class SharedLogReader implements WalReader.Records {
      */
     private @Nullable Chain received;
 
-    private SharedLogReader(SimDisk disk, long key, DurableLog.Listener listener) {
+    private SharedLogReader(SimDisk disk, long key, LogAfterPowerLoss.Listener listener) {
         this.disk = disk;
         this.key = key;
         this.listener = listener;
         this.journal = new WalReader(disk, MemberFilePaths.JOURNAL, this);
-        this.log = new DurableLog(this::refresh, listener);
+        this.log = new LogAfterPowerLoss(this::refresh, listener);
     }
 
     /**
      * Returns a view of the durable log of the replica with the given storage key. If the replica is deleted, the view
      * keeps its last contents.
      */
-    public static DurableLog open(SimDisk disk, long key, DurableLog.Listener listener) {
+    public static LogAfterPowerLoss open(SimDisk disk, long key, LogAfterPowerLoss.Listener listener) {
         return new SharedLogReader(disk, key, listener).log;
     }
 
@@ -262,7 +262,7 @@ public final class SharedLogReader implements WalReader.Records {
                 in = null;
                 missing = path;
                 missingUpTo = last;
-                entry = new Stored(index, termOf(index, terms), false, DurableLog.UNKNOWN_HASH);
+                entry = new Stored(index, termOf(index, terms), false, LogAfterPowerLoss.UNKNOWN_HASH);
             }
             if (index > into.base.index()) {
                 into.entries.add(entry);

@@ -7,7 +7,7 @@ import dev.coracle.World;
 import dev.coracle.node.RaftNode;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.testkit.internal.check.CallDeadlineChecker;
-import dev.coracle.testkit.internal.check.DurableLog;
+import dev.coracle.testkit.internal.check.LogAfterPowerLoss;
 import dev.coracle.testkit.internal.check.SharedLogReader;
 import dev.coracle.testkit.internal.world.SimProcess;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
@@ -74,7 +74,7 @@ final class DynamicGroupChecker extends RaftGroupTracker<byte[], byte[]> {
     }
 
     @Override
-    DurableLog openLog(int host, DurableLog.Listener listener) {
+    LogAfterPowerLoss openLog(int host, LogAfterPowerLoss.Listener listener) {
         return SharedLogReader.open(processes.host(host).disk(), key(host), listener);
     }
 

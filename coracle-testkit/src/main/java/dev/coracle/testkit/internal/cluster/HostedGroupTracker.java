@@ -15,7 +15,7 @@ import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.check.CallDeadlineChecker;
-import dev.coracle.testkit.internal.check.DurableLog;
+import dev.coracle.testkit.internal.check.LogAfterPowerLoss;
 import dev.coracle.testkit.internal.check.SharedLogReader;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.nio.file.Path;
@@ -167,14 +167,14 @@ public final class HostedGroupTracker<C, R extends @Nullable Object> extends Raf
     }
 
     @Override
-    DurableLog openLog(int host, DurableLog.Listener listener) {
+    LogAfterPowerLoss openLog(int host, LogAfterPowerLoss.Listener listener) {
         long key = Objects.requireNonNull(replicas.get(host)).key();
         return SharedLogReader.open(processes.host(host).disk(), key, listener);
     }
 
     /** Returns the ID of this group's last durable log entry on the disk of a stopped host. */
     public EntryId lastDurable(int host) {
-        DurableLog log = openLog(host, (index, term, previousTerm, hash) -> {});
+        LogAfterPowerLoss log = openLog(host, (index, term, previousTerm, hash) -> {});
         log.refresh();
         return log.last();
     }

@@ -15,7 +15,7 @@ import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.Violation;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
-import dev.coracle.testkit.internal.check.DurableLog;
+import dev.coracle.testkit.internal.check.LogAfterPowerLoss;
 import dev.coracle.testkit.internal.check.PoisonCommandSkipper;
 import dev.coracle.testkit.internal.check.SharedLogReader;
 import dev.coracle.testkit.internal.check.UniqueIdChecker;
@@ -303,7 +303,7 @@ public final class MultiGroupCluster extends SimulatedDeployment<byte[], byte[]>
     }
 
     @Override
-    DurableLog openLog(int host, DurableLog.Listener listener) {
+    LogAfterPowerLoss openLog(int host, LogAfterPowerLoss.Listener listener) {
         return SharedLogReader.open(processes.host(host).disk(), 0, listener);
     }
 

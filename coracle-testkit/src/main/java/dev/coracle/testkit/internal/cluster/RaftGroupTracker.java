@@ -24,7 +24,7 @@ import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.base.ViolationSink;
 import dev.coracle.testkit.internal.check.CallDeadlineChecker;
-import dev.coracle.testkit.internal.check.DurableLog;
+import dev.coracle.testkit.internal.check.LogAfterPowerLoss;
 import dev.coracle.testkit.internal.check.PoisonCommandSkipper;
 import dev.coracle.testkit.internal.check.RaftSafetyChecker;
 import dev.coracle.testkit.internal.check.StateMachineChecker;
@@ -144,7 +144,7 @@ public abstract class RaftGroupTracker<C, R extends @Nullable Object> {
     /** Called when the status of the Raft node on a host has changed. */
     void onChanged(int host) {}
 
-    abstract DurableLog openLog(int host, DurableLog.Listener listener);
+    abstract LogAfterPowerLoss openLog(int host, LogAfterPowerLoss.Listener listener);
 
     /** Returns the id of the member that has started on a host and still runs, or 0. */
     public long runningId(int host) {

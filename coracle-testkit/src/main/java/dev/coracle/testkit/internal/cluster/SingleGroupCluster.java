@@ -9,7 +9,7 @@ import dev.coracle.StateMachine;
 import dev.coracle.node.RaftNode;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
-import dev.coracle.testkit.internal.check.DurableLog;
+import dev.coracle.testkit.internal.check.LogAfterPowerLoss;
 import dev.coracle.testkit.internal.world.SimProcess;
 import dev.coracle.testkit.internal.world.SimulatedMachine;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
@@ -182,8 +182,8 @@ public final class SingleGroupCluster<C, R extends @Nullable Object> extends Sim
     }
 
     @Override
-    DurableLog openLog(int host, DurableLog.Listener listener) {
-        return new DurableLog(processes.host(host).disk(), MemberFilePaths.LOG, listener);
+    LogAfterPowerLoss openLog(int host, LogAfterPowerLoss.Listener listener) {
+        return new LogAfterPowerLoss(processes.host(host).disk(), MemberFilePaths.LOG, listener);
     }
 
     /**

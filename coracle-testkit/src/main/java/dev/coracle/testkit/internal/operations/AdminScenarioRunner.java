@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /**
  * Tests an application with rounds of administrative operations. In each round, several simulated operators act
  * concurrently while clients send requests. At the end of a round, this class waits until the hosts are stable, and
- * then checks the application's invariants. Must be used on a thread started by {@link HostInfrastructure#spawn}.
+ * then checks the application's invariants. Must be used on a thread started by {@link TestClusterMachines#spawn}.
  */
 public final class AdminScenarioRunner implements AutoCloseable {
     private static final int OPERATORS = 3;
@@ -30,11 +30,11 @@ public final class AdminScenarioRunner implements AutoCloseable {
     /** An operation to perform, with the seed for its random choices. */
     public record Step(AdminOperationType operation, long seed) {}
 
-    private final HostInfrastructure site;
+    private final TestClusterMachines site;
     private final ApplicationUnderTest business;
     private final ConditionPoller waiting;
     private final ClusterHostManager fleet;
-    private final GroupReservations groups;
+    private final AdminOperationLocks groups;
     private final GroupOperations groupOperations;
     private final HostOperations hostOperations;
     private final ReplicaRepairOperations repairs;
@@ -48,12 +48,12 @@ public final class AdminScenarioRunner implements AutoCloseable {
     private final AtomicInteger open = new AtomicInteger();
     private volatile boolean isLoaded;
 
-    public AdminScenarioRunner(HostInfrastructure site, ApplicationUnderTest business) {
+    public AdminScenarioRunner(TestClusterMachines site, ApplicationUnderTest business) {
         this.site = site;
         this.business = business;
         waiting = new ConditionPoller(site, business::findings);
         fleet = new ClusterHostManager(site, business, waiting);
-        groups = new GroupReservations(business, waiting);
+        groups = new AdminOperationLocks(business, waiting);
         groupOperations = new GroupOperations(site, fleet, groups, waiting, business);
         hostOperations = new HostOperations(site, fleet, groups, waiting);
         repairs = new ReplicaRepairOperations(site, fleet, waiting, business.reports());
@@ -153,7 +153,7 @@ public final class AdminScenarioRunner implements AutoCloseable {
             case REPAIR -> groups.withAny(random, group -> repairs.repair(group, random));
             case RECOVER -> groups.withAny(random, group -> repairs.recover(group, random));
             case DEPLOY -> deployments.deploy();
-            case REQUIRE -> groups.with(List.of(GroupReservations.HOSTS), deployments::require);
+            case REQUIRE -> groups.with(List.of(AdminOperationLocks.HOSTS), deployments::require);
             case DEPLOY_MISTAKE -> deployments.deployMistake(machine, random);
             case SKIP_ENTRY -> deployments.skipEntry(random);
             case BACKUP -> backups.take(random);

@@ -15,17 +15,17 @@ import java.util.concurrent.CopyOnWriteArrayList;
 
 /** Takes backups, and keeps the backups of the current cluster for later restores. Thread-safe. */
 final class BackupOperations {
-    private final HostInfrastructure site;
+    private final TestClusterMachines site;
     private final ClusterHostManager fleet;
-    private final GroupReservations groups;
+    private final AdminOperationLocks groups;
     private final ConditionPoller waiting;
     private final AdminOperationListener reports;
     private final List<BackupAttempt> kept = new CopyOnWriteArrayList<>();
 
     BackupOperations(
-            HostInfrastructure site,
+            TestClusterMachines site,
             ClusterHostManager fleet,
-            GroupReservations groups,
+            AdminOperationLocks groups,
             ConditionPoller waiting,
             AdminOperationListener reports) {
         this.site = site;
@@ -37,7 +37,7 @@ final class BackupOperations {
 
     boolean take(SplittableRandom random) {
         return groups.with(
-                List.of(GroupReservations.BACKUP),
+                List.of(AdminOperationLocks.BACKUP),
                 () -> kept.add(waiting.insist("backup", () -> {
                     BackupAttempt backup = begin(true);
                     switch (random.nextInt(3)) {
@@ -67,7 +67,7 @@ final class BackupOperations {
 
     /** Returns a random backup, with a bias toward the newest one. */
     BackupAttempt choose(SplittableRandom random) {
-        return random.nextBoolean() ? kept.get(kept.size() - 1) : GroupReservations.any(kept, random);
+        return random.nextBoolean() ? kept.get(kept.size() - 1) : AdminOperationLocks.any(kept, random);
     }
 
     void keepOnly(BackupAttempt backup) {

@@ -45,7 +45,7 @@ final class ClusterHostManager implements AutoCloseable {
 
     private record Place(int machine, String group) {}
 
-    private final HostInfrastructure site;
+    private final TestClusterMachines site;
     private final ApplicationUnderTest business;
     private final ConditionPoller waiting;
     private final List<String> skips = new CopyOnWriteArrayList<>();
@@ -56,7 +56,7 @@ final class ClusterHostManager implements AutoCloseable {
     private volatile HostClient client;
     private volatile boolean hadMistake;
 
-    ClusterHostManager(HostInfrastructure site, ApplicationUnderTest business, ConditionPoller waiting) {
+    ClusterHostManager(TestClusterMachines site, ApplicationUnderTest business, ConditionPoller waiting) {
         this.site = site;
         this.business = business;
         this.waiting = waiting;

@@ -18,7 +18,7 @@ final class ConditionPoller implements AutoCloseable {
     private static final int PATIENCE_TICKS = 6_000;
     private static final int RETRY_TICKS = 5;
 
-    private final HostInfrastructure site;
+    private final TestClusterMachines site;
     private final Supplier<List<String>> findings;
     private final World.Worker timers;
 
@@ -28,7 +28,7 @@ final class ConditionPoller implements AutoCloseable {
      * @param findings supplies the violations found so far; any violation aborts all waiting, because the awaited
      *     condition may then never hold
      */
-    ConditionPoller(HostInfrastructure site, Supplier<List<String>> findings) {
+    ConditionPoller(TestClusterMachines site, Supplier<List<String>> findings) {
         this.site = site;
         this.findings = findings;
         timers = site.world().threads().worker("operator");

@@ -16,9 +16,9 @@ import java.util.stream.Collectors;
 
 /** The operations that deploy releases of the application. Each operation returns whether it was performed. */
 record DeploymentOperations(
-        HostInfrastructure site,
+        TestClusterMachines site,
         ClusterHostManager fleet,
-        GroupReservations groups,
+        AdminOperationLocks groups,
         ConditionPoller waiting,
         ReplicaRepairOperations repairs,
         ApplicationUnderTest business) {
@@ -29,7 +29,7 @@ record DeploymentOperations(
     private static final Pattern SKIP = Pattern.compile("skipEntry set to \"([^\"]+)\"");
 
     boolean deploy() {
-        return groups.with(List.of(GroupReservations.HOSTS), () -> {
+        return groups.with(List.of(AdminOperationLocks.HOSTS), () -> {
             ApplicationRelease old = fleet.release();
             fleet.setRelease(new ApplicationRelease(old.version() + 1, 0, old.fixedBugs()));
             for (int machine : fleet.machines()) {
@@ -137,7 +137,8 @@ record DeploymentOperations(
                     .filter(group -> !group.hosts().contains(id))
                     .forEach(group -> waiting.attempt(
                             "move " + group,
-                            () -> fleet.client().move(group.name(), GroupReservations.any(group.hosts(), random), id)));
+                            () -> fleet.client()
+                                    .move(group.name(), AdminOperationLocks.any(group.hosts(), random), id)));
         }
         for (int checks = 12 + random.nextInt(8); checks > 0; checks--) {
             waiting.pause(5);
@@ -212,8 +213,8 @@ record DeploymentOperations(
         return groups.withEverything(() -> {
             ApplicationRelease old = fleet.release();
             int bug = old.fixedBugs() + 1;
-            String recipient = GroupReservations.any(groups.inUse(), random);
-            String sender = GroupReservations.any(
+            String recipient = AdminOperationLocks.any(groups.inUse(), random);
+            String sender = AdminOperationLocks.any(
                     groups.inUse().stream()
                             .filter(name -> !name.equals(recipient))
                             .toList(),

@@ -8,9 +8,9 @@ import java.util.SplittableRandom;
 
 /** The operations that create, delete and move groups. Each operation returns whether it was performed. */
 record GroupOperations(
-        HostInfrastructure site,
+        TestClusterMachines site,
         ClusterHostManager fleet,
-        GroupReservations groups,
+        AdminOperationLocks groups,
         ConditionPoller waiting,
         ApplicationUnderTest business) {
     /** Creates a tenant group. If all tenant names are in use, deletes a tenant first. */
@@ -21,7 +21,7 @@ record GroupOperations(
         List<String> free = business.tenants().stream()
                 .filter(name -> !groups.existing().contains(name))
                 .toList();
-        String name = GroupReservations.any(free.isEmpty() ? business.tenants() : free, random);
+        String name = AdminOperationLocks.any(free.isEmpty() ? business.tenants() : free, random);
         return groups.with(List.of(name), () -> {
             delete(name, random);
             create(name, business.type(), List.of(name));
@@ -43,7 +43,7 @@ record GroupOperations(
         if (created.isEmpty() && business.tenants().isEmpty()) {
             return false;
         }
-        String name = GroupReservations.any(created.isEmpty() ? business.tenants() : created, random);
+        String name = AdminOperationLocks.any(created.isEmpty() ? business.tenants() : created, random);
         return groups.with(List.of(name), () -> delete(name, random));
     }
 
@@ -66,7 +66,7 @@ record GroupOperations(
      * the tenant refuses and returns, and then deletes the tenant.
      */
     private void deleteAfterReturn(String tenant, SplittableRandom random) {
-        String sender = GroupReservations.any(business.declaredGroups(), random);
+        String sender = AdminOperationLocks.any(business.declaredGroups(), random);
         long clusterId = fleet.clusterIdOf(tenant);
         site.setReceiptsLost(clusterId, true);
         waiting.attempt(
@@ -128,7 +128,7 @@ record GroupOperations(
 
     boolean move(SplittableRandom random) {
         PlacementStatus placement = placement();
-        PlacementStatus.Group group = GroupReservations.any(placement.groups(), random);
+        PlacementStatus.Group group = AdminOperationLocks.any(placement.groups(), random);
         List<Long> others = placement.hosts().stream()
                 .map(PlacementStatus.Host::id)
                 .filter(id -> !group.hosts().contains(id))
@@ -139,8 +139,8 @@ record GroupOperations(
                         () -> fleet.client()
                                 .move(
                                         group.name(),
-                                        GroupReservations.any(group.hosts(), random),
-                                        GroupReservations.any(others, random)));
+                                        AdminOperationLocks.any(group.hosts(), random),
+                                        AdminOperationLocks.any(others, random)));
         if (began && random.nextInt(4) == 0) {
             waiting.attempt("cancel-move " + group.name(), () -> fleet.client().cancelMove(group.name()));
         }
@@ -148,17 +148,17 @@ record GroupOperations(
     }
 
     boolean transfer(SplittableRandom random) {
-        PlacementStatus.Group group = GroupReservations.any(placement().groups(), random);
+        PlacementStatus.Group group = AdminOperationLocks.any(placement().groups(), random);
         return waiting.attempt(
                 "transfer " + group,
-                () -> fleet.client().transferLeadership(group.name(), GroupReservations.any(group.hosts(), random)));
+                () -> fleet.client().transferLeadership(group.name(), AdminOperationLocks.any(group.hosts(), random)));
     }
 
     boolean snapshot(SplittableRandom random) {
-        PlacementStatus.Group group = GroupReservations.any(placement().groups(), random);
+        PlacementStatus.Group group = AdminOperationLocks.any(placement().groups(), random);
         return waiting.attempt(
                 "snapshot " + group,
-                () -> fleet.client().snapshot(group.name(), GroupReservations.any(group.hosts(), random)));
+                () -> fleet.client().snapshot(group.name(), AdminOperationLocks.any(group.hosts(), random)));
     }
 
     boolean balance() {

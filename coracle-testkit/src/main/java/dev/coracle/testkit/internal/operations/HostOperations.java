@@ -7,9 +7,9 @@ import java.util.SplittableRandom;
 
 /** The operations that drain, remove and replace hosts. Each operation returns whether it was performed. */
 record HostOperations(
-        HostInfrastructure site, ClusterHostManager fleet, GroupReservations groups, ConditionPoller waiting) {
+        TestClusterMachines site, ClusterHostManager fleet, AdminOperationLocks groups, ConditionPoller waiting) {
     boolean pauseMoves(SplittableRandom random) {
-        return groups.with(List.of(GroupReservations.HOSTS), () -> {
+        return groups.with(List.of(AdminOperationLocks.HOSTS), () -> {
             waiting.call("pause-moves", () -> fleet.client().pauseMoves());
             waiting.pause(random.nextInt(40));
             waiting.call("resume-moves", () -> fleet.client().resumeMoves());
@@ -18,7 +18,7 @@ record HostOperations(
     }
 
     boolean drain(int machine) {
-        return groups.with(List.of(GroupReservations.HOSTS), () -> {
+        return groups.with(List.of(AdminOperationLocks.HOSTS), () -> {
             long id = fleet.idOf(machine);
             waiting.call("drain " + id, () -> fleet.client().drain(id));
             try (ClusterClient cluster = ClusterClient.builder()
@@ -35,7 +35,7 @@ record HostOperations(
 
     /** Removes a machine's host from the cluster, and then starts a new host on that machine. */
     boolean remove(int machine) {
-        return groups.with(List.of(GroupReservations.HOSTS), () -> {
+        return groups.with(List.of(AdminOperationLocks.HOSTS), () -> {
             long id = fleet.idOf(machine);
             waiting.call("remove " + id, () -> fleet.client().remove(id));
             waiting.get(site.stop(machine));

@@ -18,7 +18,7 @@ import java.util.function.Function;
  * the affected groups at the same time. Each operation returns whether it was performed.
  */
 record OutboxAdminOperations(
-        ClusterHostManager fleet, GroupReservations groups, ConditionPoller waiting, ApplicationUnderTest business) {
+        ClusterHostManager fleet, AdminOperationLocks groups, ConditionPoller waiting, ApplicationUnderTest business) {
     boolean release(String group) {
         business.reports().beforeRelease(group);
         waiting.call("release " + group, () -> control(group).releasePublishers());

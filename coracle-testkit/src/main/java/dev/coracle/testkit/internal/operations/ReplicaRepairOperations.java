@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
  * group, so that no other operation uses it. Each operation returns whether it was performed.
  */
 record ReplicaRepairOperations(
-        HostInfrastructure site, ClusterHostManager fleet, ConditionPoller waiting, AdminOperationListener reports) {
+        TestClusterMachines site, ClusterHostManager fleet, ConditionPoller waiting, AdminOperationListener reports) {
     /**
      * Briefly stops some or all replicas of a group, so that messages to the group are delayed, and then restarts them.
      */

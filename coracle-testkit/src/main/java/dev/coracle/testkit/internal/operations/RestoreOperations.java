@@ -17,9 +17,9 @@ import java.util.function.Supplier;
  * performed.
  */
 record RestoreOperations(
-        HostInfrastructure site,
+        TestClusterMachines site,
         ClusterHostManager fleet,
-        GroupReservations groups,
+        AdminOperationLocks groups,
         ConditionPoller waiting,
         BackupOperations backups,
         ReplicaRepairOperations repairs,
@@ -27,7 +27,7 @@ record RestoreOperations(
     /** Restores one group from a backup, either replacing the existing group or bringing back a deleted one. */
     boolean group(SplittableRandom random) {
         backups.takeFirst(random);
-        String name = GroupReservations.any(
+        String name = AdminOperationLocks.any(
                 random.nextBoolean() || business.tenants().isEmpty() ? groups.inUse() : business.tenants(), random);
         return groups.with(List.of(name), () -> {
             BackupAttempt backup = backups.choose(random);
@@ -44,20 +44,20 @@ record RestoreOperations(
      */
     boolean copy(SplittableRandom random) {
         backups.takeFirst(random);
-        String source = GroupReservations.any(
+        String source = AdminOperationLocks.any(
                 groups.inUse().stream()
                         .filter(name -> !business.deletableShards().contains(name))
                         .toList(),
                 random);
-        return groups.with(List.of(GroupReservations.COPY, source), () -> {
+        return groups.with(List.of(AdminOperationLocks.COPY, source), () -> {
             boolean isAlone = random.nextBoolean() && groups.existing().contains(source);
             BackupAttempt backup = isAlone ? backups.ofGroup(source) : backups.choose(random);
             boolean done = one(
-                    GroupReservations.COPY,
+                    AdminOperationLocks.COPY,
                     new GroupLifecycleChange.Restore(backup, source, random.nextInt(4) == 0, false),
                     () -> isAlone
-                            ? GroupRestore.ofGroup(GroupReservations.COPY, business.type(), backup.in())
-                            : GroupRestore.ofHosts(backup.in()).only(source).as(GroupReservations.COPY));
+                            ? GroupRestore.ofGroup(AdminOperationLocks.COPY, business.type(), backup.in())
+                            : GroupRestore.ofHosts(backup.in()).only(source).as(AdminOperationLocks.COPY));
             waiting.pause(random.nextInt(30));
             return done;
         });
@@ -80,7 +80,7 @@ record RestoreOperations(
         return groups.with(groups.names(), () -> {
             if (followsOutage) {
                 // Stop one group first, so that messages to it are still undelivered when their senders are restored.
-                repairs.stop(GroupReservations.any(business.declaredGroups(), random), random);
+                repairs.stop(AdminOperationLocks.any(business.declaredGroups(), random), random);
             }
             return replaceAll(backups.choose(random), random.nextBoolean());
         });

@@ -8,7 +8,7 @@ import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.operations.AdminOperationType;
 import dev.coracle.testkit.internal.operations.AdminScenarioRunner;
 import dev.coracle.testkit.internal.operations.ApplicationUnderTest;
-import dev.coracle.testkit.internal.operations.HostInfrastructure;
+import dev.coracle.testkit.internal.operations.TestClusterMachines;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -44,7 +44,7 @@ public final class AdminOperationsSimulation implements SeededSimulationRun {
 
     /** Creates the application of one run. */
     public interface Businesses {
-        ApplicationUnderTest open(HostInfrastructure site, SplittableRandom random);
+        ApplicationUnderTest open(TestClusterMachines site, SplittableRandom random);
     }
 
     public AdminOperationsSimulation(long seed, Options options, Businesses businesses) {

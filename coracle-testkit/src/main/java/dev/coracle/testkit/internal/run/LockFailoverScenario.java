@@ -7,7 +7,7 @@ import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.cluster.SimulatedOperator;
 import dev.coracle.testkit.internal.cluster.StoreCluster;
-import dev.coracle.testkit.internal.run.ScenarioClients.User;
+import dev.coracle.testkit.internal.run.StoreTestClientManager.User;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,7 +38,7 @@ final class LockFailoverScenario {
     private final SimulatedOperator operator;
     private final SplittableRandom random;
     private final Duration ttl;
-    private final ScenarioClients users;
+    private final StoreTestClientManager users;
 
     LockFailoverScenario(StoreCluster stores, SimulatedOperator operator, SplittableRandom random) {
         this.stores = stores;
@@ -46,7 +46,7 @@ final class LockFailoverScenario {
         this.random = random;
         processes = stores.cluster().processes();
         ttl = TTLS.get(random.nextInt(TTLS.size()));
-        users = new ScenarioClients(stores, operator, ttl, Invariant.LOCKS_FOLLOW_THE_LEADER);
+        users = new StoreTestClientManager(stores, operator, ttl, Invariant.LOCKS_FOLLOW_THE_LEADER);
     }
 
     /**
@@ -58,7 +58,7 @@ final class LockFailoverScenario {
         List<Fault> faults = Stream.of(Fault.PAUSE, Fault.ISOLATE, Fault.KILL)
                 .filter(allowed::contains)
                 .toList();
-        OptionalInt spare = ScenarioClients.follower(stores, operator);
+        OptionalInt spare = StoreTestClientManager.follower(stores, operator);
         if (faults.isEmpty() || spare.isEmpty()) {
             return;
         }

@@ -14,7 +14,7 @@ import dev.coracle.testkit.internal.fault.DiskFaults;
 import dev.coracle.testkit.internal.fault.FaultScheduler;
 import dev.coracle.testkit.internal.fault.NetworkFaults;
 import dev.coracle.testkit.internal.fault.ProcessFaults;
-import dev.coracle.testkit.internal.operations.HostInfrastructure;
+import dev.coracle.testkit.internal.operations.TestClusterMachines;
 import dev.coracle.testkit.internal.world.ReplicaStartListener;
 import dev.coracle.testkit.internal.world.SimProcess;
 import dev.coracle.testkit.internal.world.SimulatedMachine;
@@ -35,10 +35,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link HostInfrastructure} of simulated machines. It restarts crashed hosts as a process supervisor would, and injects only
+ * A {@link TestClusterMachines} of simulated machines. It restarts crashed hosts as a process supervisor would, and injects only
  * faults that lose no synced data.
  */
-final class SimulatedHostInfrastructure implements HostInfrastructure {
+final class SimulatedHostInfrastructure implements TestClusterMachines {
     private static final List<Fault> FAULTS = List.of(
             Fault.POWER,
             Fault.POWER_IN_WRITE,

@@ -14,7 +14,7 @@ import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.cluster.SimulatedOperator;
 import dev.coracle.testkit.internal.cluster.StoreCluster;
 import dev.coracle.testkit.internal.fault.FaultScheduler;
-import dev.coracle.testkit.internal.run.ScenarioClients.User;
+import dev.coracle.testkit.internal.run.StoreTestClientManager.User;
 import dev.coracle.testkit.internal.world.SimulatedMachine;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
@@ -44,7 +44,7 @@ final class StalledDiskScenario {
     private final SimulationEnvironment processes;
     private final SimulatedOperator operator;
     private final SplittableRandom random;
-    private final ScenarioClients users;
+    private final StoreTestClientManager users;
     private final boolean hasSmallHeaps;
 
     StalledDiskScenario(
@@ -54,7 +54,7 @@ final class StalledDiskScenario {
         this.operator = operator;
         this.random = random;
         processes = stores.cluster().processes();
-        users = new ScenarioClients(stores, operator, TTL, Invariant.STALLED_MEMBER_BLOCKS_NOBODY);
+        users = new StoreTestClientManager(stores, operator, TTL, Invariant.STALLED_MEMBER_BLOCKS_NOBODY);
     }
 
     /**
@@ -65,7 +65,7 @@ final class StalledDiskScenario {
         List<Fault> faults = Stream.of(Fault.HANGING_DISK, Fault.FULL_DISK)
                 .filter(allowed::contains)
                 .toList();
-        OptionalInt follower = ScenarioClients.follower(stores, operator);
+        OptionalInt follower = StoreTestClientManager.follower(stores, operator);
         if (faults.isEmpty() || follower.isEmpty()) {
             return;
         }

@@ -52,18 +52,18 @@ class RaftSafetyCheckerTest {
         assertThat(broken).containsExactly(Invariant.NOTHING_FORGOTTEN);
     }
 
-    private static void append(DurableLog log, int count) {
+    private static void append(LogAfterPowerLoss log, int count) {
         for (long index = 1; index <= count; index++) {
             log.onEntry(index, 1, false, index);
         }
     }
 
-    private void startWith(Consumer<DurableLog> records) {
+    private void startWith(Consumer<LogAfterPowerLoss> records) {
         checker.onRun(
                 1,
                 77,
                 listener -> {
-                    DurableLog log = new DurableLog(() -> {}, listener);
+                    LogAfterPowerLoss log = new LogAfterPowerLoss(() -> {}, listener);
                     log.onState(2, 0, 3);
                     records.accept(log);
                     return log;

@@ -9,7 +9,7 @@ import dev.coracle.transport.grpc.Verdict;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistry;
-import dev.coracle.transport.grpc.internal.local.PeerAdmission;
+import dev.coracle.transport.grpc.internal.local.PeerHandshakeValidator;
 import dev.coracle.transport.grpc.internal.port.GroupRequestQuota;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
 import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
@@ -87,7 +87,7 @@ public final class RpcService implements RequestDispatcher.Handler {
      * cluster, or to a group that runs only on other hosts. Its error message therefore mentions both cases.
      */
     private Status unknownCluster(long clusterId) {
-        String text = PeerAdmission.mismatch(RefusalCode.CLUSTER, "cluster", config.clusterId, clusterId)
+        String text = PeerHandshakeValidator.mismatch(RefusalCode.CLUSTER, "cluster", config.clusterId, clusterId)
                 .text();
         return Status.FAILED_PRECONDITION.withDescription(
                 config.host ? text + ", and no group with that cluster id runs on this host" : text);

@@ -17,7 +17,7 @@ import dev.coracle.transport.grpc.internal.calls.RequestDispatcher;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.InboundMessageDispatcher;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistry;
-import dev.coracle.transport.grpc.internal.local.PeerAdmission;
+import dev.coracle.transport.grpc.internal.local.PeerHandshakeValidator;
 import dev.coracle.transport.grpc.internal.support.SingleThreadScheduler;
 import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
@@ -43,7 +43,7 @@ public final class RaftService {
     private final InboundMessageDispatcher inbox;
     private final SingleThreadScheduler scheduler;
     private final Executor snapshotExecutor;
-    private final PeerAdmission peers;
+    private final PeerHandshakeValidator peers;
     private final RequestDispatcher dispatcher;
     private final AtomicInteger storing = new AtomicInteger();
 
@@ -52,7 +52,7 @@ public final class RaftService {
             LocalGroupRegistry groups,
             SingleThreadScheduler scheduler,
             Executor snapshotExecutor,
-            PeerAdmission peers,
+            PeerHandshakeValidator peers,
             RequestDispatcher dispatcher) {
         this.config = config;
         this.groups = groups;

@@ -6,7 +6,7 @@ import dev.coracle.transport.grpc.internal.dial.Dialer;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
 import dev.coracle.transport.grpc.internal.snapshots.OutgoingSnapshot;
-import dev.coracle.transport.grpc.internal.snapshots.TransferResources;
+import dev.coracle.transport.grpc.internal.snapshots.SnapshotTransferResources;
 import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import io.grpc.CallOptions;
@@ -35,7 +35,7 @@ public final class RaftifySnapshotSender extends OutgoingSnapshot {
 
     public RaftifySnapshotSender(
             GrpcSettings config,
-            TransferResources resources,
+            SnapshotTransferResources resources,
             Dialer dialer,
             LocalGroupRegistration group,
             Message.InstallSnapshot message,

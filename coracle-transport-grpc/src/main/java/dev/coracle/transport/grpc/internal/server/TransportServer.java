@@ -13,7 +13,7 @@ import dev.coracle.transport.grpc.internal.frames.FramedService;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistry;
-import dev.coracle.transport.grpc.internal.local.PeerAdmission;
+import dev.coracle.transport.grpc.internal.local.PeerHandshakeValidator;
 import dev.coracle.transport.grpc.internal.port.AcceptedConnections;
 import dev.coracle.transport.grpc.internal.port.ProtocolDetector;
 import dev.coracle.transport.grpc.internal.port.RequestMemoryLimiter;
@@ -22,7 +22,7 @@ import dev.coracle.transport.grpc.internal.raftify.RaftService;
 import dev.coracle.transport.grpc.internal.raftify.RaftServiceMethods;
 import dev.coracle.transport.grpc.internal.snapshots.IncomingSnapshots;
 import dev.coracle.transport.grpc.internal.snapshots.SnapshotReceiver;
-import dev.coracle.transport.grpc.internal.snapshots.TransferResources;
+import dev.coracle.transport.grpc.internal.snapshots.SnapshotTransferResources;
 import dev.coracle.transport.grpc.internal.streams.InboundStream;
 import dev.coracle.transport.grpc.internal.streams.InboundStreams;
 import dev.coracle.transport.grpc.internal.support.LibraryCompatibilityCheck;
@@ -67,9 +67,9 @@ public final class TransportServer {
             GrpcSettings config,
             InetSocketAddress address,
             NetworkThreads threads,
-            TransferResources transfers,
+            SnapshotTransferResources transfers,
             LocalGroupRegistry groups,
-            PeerAdmission admission,
+            PeerHandshakeValidator admission,
             InboundStreams streams) {
         this.config = config;
         this.threads = threads;

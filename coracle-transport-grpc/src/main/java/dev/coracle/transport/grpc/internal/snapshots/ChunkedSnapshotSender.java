@@ -8,7 +8,7 @@ import dev.coracle.transport.grpc.internal.dial.Dialer;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
-import dev.coracle.transport.grpc.internal.local.LocalIdentity;
+import dev.coracle.transport.grpc.internal.local.LocalNodeIdentity;
 import dev.coracle.transport.grpc.internal.support.Backoff;
 import dev.coracle.transport.grpc.internal.support.ProgressWatchdog;
 import dev.coracle.transport.grpc.internal.support.SerialExecutor;
@@ -53,7 +53,7 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
 
     private final Supplier<@Nullable SocketAddress> framed;
     private final Dialer dialer;
-    private final LocalIdentity identity;
+    private final LocalNodeIdentity identity;
     private final Backoff backoff;
     private volatile @Nullable Attempt current;
 
@@ -78,9 +78,9 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
 
     public ChunkedSnapshotSender(
             GrpcSettings config,
-            TransferResources resources,
+            SnapshotTransferResources resources,
             Dialer dialer,
-            LocalIdentity identity,
+            LocalNodeIdentity identity,
             LocalGroupRegistration group,
             Message.InstallSnapshot message,
             Supplier<@Nullable String> address,

@@ -44,7 +44,7 @@ final class IncomingSnapshot {
 
     private final GrpcSettings config;
     final LocalGroupRegistration group;
-    private final TransferResources resources;
+    private final SnapshotTransferResources resources;
     private final Consumer<IncomingSnapshot> onEnd;
     private final long sender;
     private final long incarnation;
@@ -88,7 +88,7 @@ final class IncomingSnapshot {
     IncomingSnapshot(
             GrpcSettings config,
             LocalGroupRegistration group,
-            TransferResources resources,
+            SnapshotTransferResources resources,
             SnapshotHead head,
             Consumer<IncomingSnapshot> onEnd) {
         this.config = config;

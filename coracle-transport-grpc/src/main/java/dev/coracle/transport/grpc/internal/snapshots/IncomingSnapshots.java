@@ -40,7 +40,7 @@ public final class IncomingSnapshots {
     private static final long RESUME_GRACE_MILLIS = 2_000;
 
     private final GrpcSettings config;
-    private final TransferResources resources;
+    private final SnapshotTransferResources resources;
 
     // The current transfers, and the connections that are waiting to start one. Both lists are in order of arrival.
     private final List<IncomingSnapshot> transfers = new ArrayList<>();
@@ -48,7 +48,7 @@ public final class IncomingSnapshots {
 
     private boolean closed;
 
-    public IncomingSnapshots(GrpcSettings config, TransferResources resources) {
+    public IncomingSnapshots(GrpcSettings config, SnapshotTransferResources resources) {
         this.config = config;
         this.resources = resources;
     }

@@ -23,7 +23,7 @@ public abstract class OutgoingSnapshot {
     private static final long STORAGE_PAUSE_MILLIS = 1_000;
 
     protected final GrpcSettings config;
-    protected final TransferResources resources;
+    protected final SnapshotTransferResources resources;
     protected final Message.InstallSnapshot message;
     final LocalGroupRegistration group;
     private final Supplier<@Nullable String> address;
@@ -49,7 +49,7 @@ public abstract class OutgoingSnapshot {
      */
     protected OutgoingSnapshot(
             GrpcSettings config,
-            TransferResources resources,
+            SnapshotTransferResources resources,
             LocalGroupRegistration group,
             Message.InstallSnapshot message,
             Supplier<@Nullable String> address) {

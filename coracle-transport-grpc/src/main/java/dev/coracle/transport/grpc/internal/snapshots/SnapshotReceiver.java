@@ -9,7 +9,7 @@ import dev.coracle.transport.grpc.internal.frames.FramedServerCall;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistry;
-import dev.coracle.transport.grpc.internal.local.PeerAdmission;
+import dev.coracle.transport.grpc.internal.local.PeerHandshakeValidator;
 import dev.coracle.transport.grpc.internal.support.ProgressWatchdog;
 import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
@@ -38,8 +38,8 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
 
     private final GrpcSettings config;
     private final LocalGroupRegistry groups;
-    private final TransferResources resources;
-    private final PeerAdmission admission;
+    private final SnapshotTransferResources resources;
+    private final PeerHandshakeValidator admission;
     private final IncomingSnapshots snapshots;
     private final ServerCall<byte[], LazilySerializedPayload> call;
     private volatile ProgressWatchdog watchdog;
@@ -66,8 +66,8 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
     public SnapshotReceiver(
             GrpcSettings config,
             LocalGroupRegistry groups,
-            TransferResources resources,
-            PeerAdmission admission,
+            SnapshotTransferResources resources,
+            PeerHandshakeValidator admission,
             IncomingSnapshots snapshots,
             ServerCall<byte[], LazilySerializedPayload> call) {
         this.config = config;

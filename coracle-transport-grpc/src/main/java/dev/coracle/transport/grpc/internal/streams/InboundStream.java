@@ -12,7 +12,7 @@ import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.InboundMessageDispatcher;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistry;
-import dev.coracle.transport.grpc.internal.local.PeerAdmission;
+import dev.coracle.transport.grpc.internal.local.PeerHandshakeValidator;
 import dev.coracle.transport.grpc.internal.support.SingleThreadScheduler;
 import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import dev.coracle.transport.grpc.internal.wire.Batch;
@@ -52,7 +52,7 @@ public final class InboundStream {
     private final LocalGroupRegistry groups;
     private final InboundMessageDispatcher inbox;
     private final SingleThreadScheduler scheduler;
-    private final PeerAdmission admission;
+    private final PeerHandshakeValidator admission;
     private final boolean acceptsFrames;
     private final InboundStreams streams;
     private final Codec<Batch> batchCodec;
@@ -76,7 +76,7 @@ public final class InboundStream {
             GrpcSettings config,
             LocalGroupRegistry groups,
             SingleThreadScheduler scheduler,
-            PeerAdmission admission,
+            PeerHandshakeValidator admission,
             boolean acceptsFrames,
             InboundStreams streams,
             ServerCall<byte[], LazilySerializedPayload> call) {

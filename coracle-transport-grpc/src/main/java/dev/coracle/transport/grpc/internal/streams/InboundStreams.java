@@ -1,7 +1,7 @@
 package dev.coracle.transport.grpc.internal.streams;
 
 import dev.coracle.transport.grpc.Verdict;
-import dev.coracle.transport.grpc.internal.local.PeerAdmission;
+import dev.coracle.transport.grpc.internal.local.PeerHandshakeValidator;
 import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
 import io.grpc.Status;
@@ -15,9 +15,9 @@ public final class InboundStreams {
     /** The newest stream of each peer. */
     private final Map<Long, InboundStream> streams = new ConcurrentHashMap<>();
 
-    private final PeerAdmission admission;
+    private final PeerHandshakeValidator admission;
 
-    public InboundStreams(PeerAdmission admission) {
+    public InboundStreams(PeerHandshakeValidator admission) {
         this.admission = admission;
     }
 

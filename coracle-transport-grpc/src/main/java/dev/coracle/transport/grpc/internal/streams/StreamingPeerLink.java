@@ -8,8 +8,8 @@ import dev.coracle.transport.grpc.internal.dial.Dialer;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.frames.FramedClientCall;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
-import dev.coracle.transport.grpc.internal.local.LocalIdentity;
-import dev.coracle.transport.grpc.internal.local.PeerAdmission;
+import dev.coracle.transport.grpc.internal.local.LocalNodeIdentity;
+import dev.coracle.transport.grpc.internal.local.PeerHandshakeValidator;
 import dev.coracle.transport.grpc.internal.support.GrpcBufferThresholds;
 import dev.coracle.transport.grpc.internal.support.ProgressWatchdog;
 import dev.coracle.transport.grpc.internal.support.SingleThreadScheduler;
@@ -62,7 +62,7 @@ public final class StreamingPeerLink extends PeerLink {
     private static final int REDIAL_MILLIS = 5;
 
     private final Dialer dialer;
-    private final LocalIdentity identity;
+    private final LocalNodeIdentity identity;
 
     private @Nullable Attempt current;
     private Verdict lastRefusal = Verdict.ACCEPTED;
@@ -103,7 +103,7 @@ public final class StreamingPeerLink extends PeerLink {
             SendQueue queue,
             SingleThreadScheduler scheduler,
             Dialer dialer,
-            LocalIdentity identity,
+            LocalNodeIdentity identity,
             long peer,
             Supplier<@Nullable InetAddress> source) {
         super(config, queue, scheduler, peer);
@@ -276,7 +276,7 @@ public final class StreamingPeerLink extends PeerLink {
      */
     private Verdict explained(Verdict verdict) {
         return config.host && !verdict.isAccepted() && verdict.code() == RefusalCode.GROUP
-                ? Verdict.refused(RefusalCode.GROUP, PeerAdmission.otherSort(false))
+                ? Verdict.refused(RefusalCode.GROUP, PeerHandshakeValidator.otherSort(false))
                 : verdict;
     }
 

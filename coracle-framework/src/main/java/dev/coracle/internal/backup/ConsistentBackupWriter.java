@@ -1,0 +1,217 @@
+package dev.coracle.internal.backup;
+
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.node.StorageException;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Writes a consistent backup of hosted groups, even while the groups exchange messages and are created, deleted or
+ * moved. Consistent means that every message that was received in the backup was also sent in it, and every message
+ * that was acknowledged was also received. An instance blocks the calling thread, and can be used only once.
+ *
+ * <ol>
+ *   <li>Each group takes a snapshot, and retains the log entries after it. This step is repeated for groups that are
+ *       new, or whose snapshot has become unavailable.
+ *   <li>The backup chooses a barrier number (called a mark in the code) that no group has reached yet, and advances
+ *       every group to that number. A group advances on its own if it first receives a message or an acknowledgment
+ *       from a group that has passed the barrier. A {@link GroupCatalogueChangeDelayer} delays changes to the catalogue of
+ *       groups during this step.
+ *   <li>If the catalogue still lists the same groups, the backup stores each group's snapshot and its log entries
+ *       before the barrier. Otherwise the steps are repeated, and the existing snapshots are reused.
+ * </ol>
+ */
+public final class ConsistentBackupWriter {
+    private static final int MAX_ROUNDS = 100;
+    private static final int SNAPSHOTS_AT_ONCE = 8;
+
+    /**
+     * The initial backoff when a group is not running. It doubles with each round in which the same group is not
+     * running.
+     */
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    /**
+     * The maximum number of times that a backup pauses to wait for a group that is not running.
+     * {@code MAX_PAUSES_IF_CHANGED} applies instead if the group's metadata has changed during the backup, because such
+     * a group is probably just starting.
+     */
+    private static final int MAX_PAUSES = 7;
+
+    private static final int MAX_PAUSES_IF_CHANGED = 11;
+
+    /**
+     * The step by which each deleted group raises the minimum barrier number. A barrier number identifies the point at
+     * which a backup ends in every group's log, and a new backup needs a higher number than earlier backups. The
+     * minimum ensures this after a deletion, even if a host cannot report the numbers already used.
+     */
+    private static final long MARKS_PER_DELETION = 1 << 20;
+
+    private final BackupSourceClient hosts;
+    private final GroupCatalogueState first;
+    private final BackupGroupFilter selection;
+    private final BackupPartTracker parts;
+    private final Map<GroupMetadata, Integer> pauses = new HashMap<>();
+    private GroupCatalogueState catalogue;
+    private boolean holding;
+
+    /**
+     * Prepares a backup.
+     *
+     * @param catalogue the current catalogue of groups, freshly read from the hosts
+     * @param number an ID that distinguishes this backup from other backups of the same hosts
+     */
+    public ConsistentBackupWriter(
+            BackupSourceClient hosts, GroupCatalogueState catalogue, BackupGroupFilter selection, long number) {
+        this.hosts = hosts;
+        this.first = catalogue;
+        this.catalogue = catalogue;
+        this.selection = selection;
+        parts = new BackupPartTracker(hosts, number);
+    }
+
+    /**
+     * Writes a backup of the selected groups, in the format that {@link HostBackupHeader} describes. Leaves the stream
+     * open.
+     */
+    public void write(OutputStream out) throws IOException, StorageException {
+        try (parts) {
+            HostBackupHeader head = cut();
+            Consumer<String> doubts = hosts.doubts();
+            if (doubts != null) {
+                nameMissing(head.groups(), doubts);
+            }
+            head.write(parts::write, out);
+        }
+    }
+
+    /**
+     * Writes a backup in the single-group format, {@link GroupBackupFormat}. Exactly one group must have been selected.
+     */
+    public void writeGroup(OutputStream out) throws IOException, StorageException {
+        try (parts) {
+            parts.write(cut().groups().get(0), out);
+        }
+    }
+
+    /**
+     * Warns about groups that are missing from the backup but exchange messages with a group in the backup. Passes one
+     * warning per missing group to {@code doubts}.
+     *
+     * <p>The method asks each backed-up group for its senders and recipients. It cannot rely on the catalogue, because
+     * the catalogues of the reachable hosts may not list all groups.
+     */
+    private void nameMissing(List<String> groups, Consumer<String> doubts) throws IOException {
+        Set<String> known = new HashSet<>(groups);
+        for (String group : groups) {
+            List<String> partners = parts.partnersOf(group);
+            if (partners == null) {
+                doubts.accept("the backup may lack senders or recipients of \"" + group
+                        + "\", whose host is too old to tell");
+                continue;
+            }
+            for (String partner : partners) {
+                for (String name : GroupNames.ofSet(partner, catalogue.shards().getOrDefault(partner, 0))) {
+                    if (known.add(name)) {
+                        doubts.accept("the backup lacks \"" + name + "\", a sender or recipient of \"" + group + "\"");
+                    }
+                }
+            }
+        }
+    }
+
+    private HostBackupHeader cut() throws IOException {
+        try {
+            HostBackupHeader head = selection.headOf(catalogue);
+            int lastMissing = Integer.MAX_VALUE;
+            for (int round = 0; round < MAX_ROUNDS; round++) {
+                List<GroupMetadata> missing = head.groups().stream()
+                        .filter(group -> !parts.has(group))
+                        .map(catalogue::require)
+                        .toList();
+                if (maybeOpen(missing) && (selection.isSingle() || maybeMark())) {
+                    return head;
+                }
+                // Groups that keep being created or deleted could prevent the backup from finishing. So ask the hosts
+                // to delay such changes once only a few groups lack a snapshot, or once a round has failed to halve the
+                // number of groups that lack one.
+                holding |= missing.size() <= SNAPSHOTS_AT_ONCE || missing.size() > lastMissing / 2;
+                lastMissing = missing.size();
+                renewHold();
+                head = readAgain();
+            }
+            throw new IOException("the groups have changed during each of " + MAX_ROUNDS
+                    + " tries to back them up at one moment. Upgrade all hosts, or take the backup again");
+        } finally {
+            if (holding) {
+                parts.tell(hosts.ids(), ConsistentBackupRequest.Step.RESUME);
+            }
+        }
+    }
+
+    private void renewHold() {
+        if (holding) {
+            parts.tell(hosts.ids(), ConsistentBackupRequest.Step.HOLD);
+        }
+    }
+
+    private HostBackupHeader readAgain() throws IOException {
+        catalogue = hosts.readCatalogue();
+        parts.follow(catalogue);
+        try {
+            return selection.headOf(catalogue);
+        } catch (IllegalArgumentException e) {
+            throw new IOException("a group was deleted meanwhile: " + e.getMessage(), e);
+        }
+    }
+
+    /**
+     * Takes a snapshot of each of the given groups. If a group is not running, waits briefly and returns false, and the
+     * caller must try again.
+     */
+    private boolean maybeOpen(List<GroupMetadata> rows) throws IOException {
+        for (int from = 0; from < rows.size(); from += SNAPSHOTS_AT_ONCE) {
+            if (!parts.maybeOpen(rows.subList(from, Math.min(rows.size(), from + SNAPSHOTS_AT_ONCE)))) {
+                // Some snapshots could not be taken. If the cause is a catalogue change, such as a deleted group,
+                // continue with the remaining groups. Starting over after each deletion could keep a backup of many
+                // groups from ever finishing.
+                parts.requireExplained(hosts.readCatalogue());
+            }
+            renewHold();
+        }
+        GroupMetadata absent =
+                rows.stream().filter(row -> !parts.has(row.name())).findFirst().orElse(null);
+        if (absent == null || hosts.older() != null) {
+            return true;
+        }
+        int count = pauses.merge(absent, 1, Integer::sum);
+        if (count > (absent.equals(first.group(absent.name())) ? MAX_PAUSES : MAX_PAUSES_IF_CHANGED)) {
+            throw new IOException(
+                    "no host that was asked runs the group \"" + absent.name() + "\". " + HostBackupHeader.LEAVE_OUT);
+        }
+        SnapshotDownloadStream.await(hosts.pause(PAUSE_NANOS << (count - 1)));
+        return false;
+    }
+
+    /**
+     * Chooses the point in each group's log at which the backup ends, and returns whether these points are consistent
+     * with each other. This method assigns all groups a new backup number (the barrier), and each log ends where its
+     * group adopted that number. Groups that use no events, messages or timers need no barrier.
+     */
+    private boolean maybeMark() throws IOException {
+        long deleted = catalogue.deleted();
+        return (holding || !parts.haveEffects())
+                && parts.maybeProbe(deleted)
+                && parts.maybeMark(Math.max(parts.highestMark() + 1, deleted * MARKS_PER_DELETION))
+                && (!parts.haveEffects() || selection.isUnchanged(catalogue, hosts.readCatalogue()));
+    }
+}

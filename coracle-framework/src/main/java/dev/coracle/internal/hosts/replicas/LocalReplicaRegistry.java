@@ -1,0 +1,336 @@
+package dev.coracle.internal.hosts.replicas;
+
+import dev.coracle.StopReason;
+import dev.coracle.internal.backup.ConsistentBackupSource;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.catalogue.DeletedGroupRecords;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand.Dropped;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.catalogue.PendingGroupDeletion;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.member.GroupMemberAssembler;
+import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.settings.GroupTypeSettings;
+import dev.coracle.node.StorageException;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The replicas of one host. There is one {@link ReplicaLifecycleManager}, the object that manages a replica, for each group that
+ * this host declares or that the cluster's catalogue of groups lists. Thread-safe.
+ */
+public final class LocalReplicaRegistry {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    private final DeferredRaftNodeReference root;
+    private final ReplicaFactory factory;
+    private final HostWideReplicaStorage files;
+    private final HostedMessageRecipientLookup recipients;
+    private final GroupTypeRegistry types;
+    private final Consumer<Dropped.Stop> reports;
+
+    /**
+     * The replica managers of all groups, by group name. Modified only while holding this object's lock, like the two
+     * maps below.
+     */
+    private final NavigableMap<String, ReplicaLifecycleManager> slots = new ConcurrentSkipListMap<>();
+
+    /** The replica managers by group name, like {@code slots}, but without the groups that run only on other hosts. */
+    private final NavigableMap<String, ReplicaLifecycleManager> own = new ConcurrentSkipListMap<>();
+
+    /** The replica managers of deleted groups whose files have not been deleted yet, by group ID. */
+    private final Map<Long, ReplicaLifecycleManager> ending = new ConcurrentSkipListMap<>();
+
+    /**
+     * The IDs of the deleted groups for which this host has told the catalogue, or is about to tell it, that the local
+     * replica has stopped. Used only on the root group's worker thread.
+     */
+    private final Set<Long> reported = new HashSet<>();
+
+    /** Whether the host is stopping. Guarded by {@code this}. */
+    private boolean closed;
+
+    /**
+     * The last state of the group catalogue that was processed, or null before the first. Used only on the root group's
+     * worker thread.
+     */
+    private @Nullable GroupCatalogueState followed;
+
+    /** Creates the set, with a {@link ReplicaLifecycleManager} for each group that the application has declared. */
+    public LocalReplicaRegistry(
+            DeferredRaftNodeReference root,
+            ReplicaFactory factory,
+            HostWideReplicaStorage files,
+            GroupTypeRegistry types,
+            GroupCatalogueUpdater editor,
+            Consumer<Dropped.Stop> reports) {
+        this.root = root;
+        this.factory = factory;
+        this.files = files;
+        this.types = types;
+        this.reports = reports;
+        recipients = new HostedMessageRecipientLookup(
+                this::routeTo,
+                factory::clusterId,
+                types,
+                editor,
+                () -> factory.requires(CompatibilityVersion.PLACEMENT));
+        types.plans().forEach((name, plan) -> own.put(name, newSlot(name, plan)));
+    }
+
+    private ReplicaLifecycleManager newSlot(String name, @Nullable ReplicaStartSettings plan) {
+        ReplicaLifecycleManager slot = new ReplicaLifecycleManager(name, root.id(), plan, factory, files, recipients);
+        slots.put(name, slot);
+        return slot;
+    }
+
+    /**
+     * Starts the replicas that a state of the group catalogue places on this host, and drops all others. Called on the
+     * root group's worker thread.
+     */
+    public synchronized void follow(GroupCatalogueState state) throws StorageException {
+        if (closed) {
+            return;
+        }
+        GroupCatalogueState before = Objects.requireNonNullElse(followed, GroupCatalogueState.EMPTY);
+        if (followed == null) {
+            files.shapes.store(state.groupsOn(root.id()).stream()
+                    .map(row -> row.traits().type())
+                    .collect(Collectors.toSet()));
+            factory.warnOfStraySkips(state);
+            files.dropAllBut(state.groupsOn(root.id()).stream()
+                    .map(row -> Objects.requireNonNull(row.replicaOn(root.id())).key())
+                    .collect(Collectors.toSet()));
+        }
+        followed = state;
+        recipients.follow(state);
+        Map<Long, CompletableFuture<List<Long>>> downs = new HashMap<>();
+        for (String name : state.groups().changedSince(before.groups())) {
+            GroupMetadata old = before.group(name);
+            GroupMetadata row = state.group(name);
+            if (old != null && (row == null || row.id() != old.id())) {
+                downs.put(old.id(), end(old));
+            }
+            follow(name, row);
+        }
+        reportDrops(state.deletions(), downs);
+        if (state.deleted() != before.deleted()) {
+            for (ReplicaLifecycleManager slot : own.values()) {
+                if (state.deletions().declared().contains(GroupNames.setOf(slot.name()))) {
+                    slot.refuseIfMissing(
+                            "the group was deleted, and no declaration brings it back. Take it out of the builder, or create or restore it. After `cluster restore --without-groups`, go on with `cluster restore-groups`");
+                }
+                Optional.ofNullable(slot.running())
+                        .ifPresent(engine -> engine.effects().onDeletion());
+            }
+        }
+    }
+
+    /**
+     * Removes a deleted group from this set and stops its replica. When the replica has stopped, the returned future
+     * completes with the IDs of the voters in the replica's last known configuration.
+     */
+    private CompletableFuture<List<Long>> end(GroupMetadata deleted) {
+        ReplicaLifecycleManager slot = Objects.requireNonNull(slots.remove(deleted.name()));
+        ending.put(deleted.id(), slot);
+        var unused = slot.delete().thenRun(() -> ending.remove(deleted.id()));
+        return slot.down();
+    }
+
+    private void follow(String name, @Nullable GroupMetadata row) {
+        ReplicaLifecycleManager slot = slots.get(name);
+        ReplicaStartSettings declared = types.plans().get(name);
+        if (slot == null && (row != null || declared != null)) {
+            slot = newSlot(name, declared == null ? types.planFor(Objects.requireNonNull(row)) : declared);
+        }
+        if (slot != null && row != null) {
+            slot.follow(row);
+        }
+        if (slot != null && slot.concernsHost()) {
+            own.put(name, slot);
+        } else {
+            own.remove(name);
+        }
+    }
+
+    /**
+     * For each deleted group that had a replica on this host, tells the cluster's catalogue of groups once that replica
+     * has stopped. If the replica has not run since this host started, the report is sent immediately.
+     */
+    private void reportDrops(DeletedGroupRecords deletions, Map<Long, CompletableFuture<List<Long>>> downs) {
+        Set<Long> awaited = new HashSet<>();
+        for (PendingGroupDeletion deletion : deletions.pending().values()) {
+            long id = deletion.row().id();
+            if (deletion.awaited().contains(root.id()) && awaited.add(id) && reported.add(id)) {
+                var unused = downs.getOrDefault(id, CompletableFuture.completedFuture(List.of()))
+                        .thenAccept(voters -> reports.accept(
+                                new Dropped.Stop(deletion.row().name(), id, root.id(), deletion.staying(voters))));
+            }
+        }
+        reported.retainAll(awaited);
+    }
+
+    /**
+     * Returns the router through which this host sends requests to a group's leader. Returns null if the group has been
+     * deleted, or if this host has not yet processed the group's metadata.
+     */
+    public @Nullable LeaderRequestRouter routeTo(GroupMetadata group) {
+        ReplicaLifecycleManager slot = slots.get(group.name());
+        GroupMetadata row = slot == null ? null : slot.row();
+        return slot == null || row == null || row.id() != group.id()
+                ? null
+                : slot.clients().route(() -> factory.newRoute(slot, root));
+    }
+
+    /** Marks the declared groups that do not exist as stopped, with the given reason. */
+    public void refuseMissing(String reason) {
+        LOG.error("the declared groups cannot be created: {}", reason);
+        slots.values().forEach(slot -> slot.refuseIfMissing(reason));
+    }
+
+    /**
+     * Returns the object that manages this host's replica of a group, or null if the group is neither declared nor in
+     * the cluster's catalogue of groups.
+     */
+    public @Nullable ReplicaLifecycleManager slot(String name) {
+        return slots.get(name);
+    }
+
+    /**
+     * Returns the object that manages this host's replica of a group, or null if the name no longer belongs to the
+     * group with the given ID.
+     */
+    public @Nullable ReplicaLifecycleManager slot(String name, long id) {
+        ReplicaLifecycleManager slot = slots.get(name);
+        GroupMetadata row = slot == null ? null : slot.row();
+        return row != null && row.id() == id ? slot : null;
+    }
+
+    /** Returns the managers of all groups, sorted by group name. */
+    public List<ReplicaLifecycleManager> slots() {
+        return List.copyOf(slots.values());
+    }
+
+    /** Returns the replica managers of all groups, except for groups that run only on other hosts. */
+    public List<ReplicaLifecycleManager> own() {
+        return List.copyOf(own.values());
+    }
+
+    /**
+     * Returns whether any group in the cluster may have effects (outgoing events, messages or timers). That is assumed
+     * if a local replica has enabled effects, or if one of this host's group types can produce them. It is also assumed
+     * if a group has an unknown type and the cluster's format level supports effects.
+     */
+    public boolean hasEffects() {
+        return types.hasEffects()
+                || (factory.requires(CompatibilityVersion.EFFECTS) && hasUnknownTypes())
+                || slots.values().stream()
+                        .map(ReplicaLifecycleManager::running)
+                        .anyMatch(engine -> engine != null
+                                && engine.effects().state().origin().hasBegun());
+    }
+
+    /**
+     * Returns whether the set of groups may change while the cluster runs. True if this host has registered a group
+     * type for creating groups at run time, or if a group has ever been created, deleted, restored or moved at run
+     * time.
+     */
+    public boolean areChanging() {
+        return factory.requires(CompatibilityVersion.PLACEMENT)
+                || types.replicas().keySet().stream().anyMatch(types::isRegistered);
+    }
+
+    /** Returns whether the cluster has a group whose type this host's application has not registered. */
+    public boolean hasUnknownTypes() {
+        return slots.values().stream().anyMatch(ReplicaLifecycleManager::lacksType);
+    }
+
+    /**
+     * Returns this host's replica of a group as a source for a consistent backup of all groups. Returns null if the
+     * replica is not running, or if it is a follower that is being moved between hosts.
+     */
+    public @Nullable ConsistentBackupSource cutSource(String name, long id) {
+        ReplicaLifecycleManager slot = id == 0 ? slot(name) : slot(name, id);
+        GroupMemberAssembler<?, ?, ?> engine = slot == null ? null : slot.serving();
+        GroupMetadata row = slot == null ? null : slot.row();
+        ReplicaMetadata replica = row == null ? null : row.replicaOn(root.id());
+        return engine == null
+                        || replica == null
+                        || replica.memberId() != engine.node().id()
+                ? null
+                : engine.cutSource(files.keep(replica.key()));
+    }
+
+    /** Creates the components that this host needs to send requests to a group as a client. */
+    public GroupClientDependencies newClient(ReplicaLifecycleManager slot, GroupTypeSettings<?, ?, ?> type) {
+        return factory.newClient(slot, type.template(), root);
+    }
+
+    /**
+     * Returns a future that completes when each replica that is currently assigned to this host has either restored its
+     * snapshot or stopped.
+     */
+    public CompletableFuture<?> restored() {
+        return forAll(slot -> slot.after(StartedReplica::restored));
+    }
+
+    /**
+     * Returns a future that completes when each replica that is currently assigned to this host has either become a
+     * voter or stopped. Replicas that are being moved between hosts are not awaited.
+     */
+    public CompletableFuture<?> promoted() {
+        return forAll(slot -> slot.after(
+                replica -> slot.isPlaced() ? replica.promoted() : CompletableFuture.completedFuture(VoidResult.DONE)));
+    }
+
+    /** Transfers the leadership of every group that this host leads to another host. The transfers run concurrently. */
+    public CompletableFuture<?> handOver() {
+        return forAll(slot -> {
+            GroupMemberAssembler<?, ?, ?> running = slot.running();
+            return running == null
+                    ? CompletableFuture.completedFuture(VoidResult.DONE)
+                    : running.leadership().handOver();
+        });
+    }
+
+    /** Stops all replicas permanently. The future completes when they are down. */
+    public synchronized CompletableFuture<?> close(StopReason reason) {
+        closed = true;
+        return CompletableFuture.allOf(Stream.concat(slots.values().stream(), ending.values().stream())
+                .map(slot -> slot.close(reason))
+                .toArray(CompletableFuture<?>[]::new));
+    }
+
+    private CompletableFuture<?> forAll(Function<ReplicaLifecycleManager, CompletableFuture<?>> step) {
+        return CompletableFuture.allOf(own.values().stream().map(step).toArray(CompletableFuture<?>[]::new));
+    }
+
+    /**
+     * Returns the schema problem in the application's types that keeps this host from being ready, or the empty string
+     * if there is none.
+     */
+    String schemaProblem() {
+        return files.shapes.unreadyReason();
+    }
+}
