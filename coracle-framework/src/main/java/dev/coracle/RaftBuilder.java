@@ -418,8 +418,8 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Sets whether to stay compatible with Coracle versions that predate client sessions, for a mixed cluster or a
-     * rollback. No released version needs this setting. The default is false.
+     * Sets whether to stay compatible with development builds from before Coracle's first release, which had no client
+     * sessions. Keep the default of false unless such a build is still a member of the cluster.
      *
      * <p>If it is enabled, the leader opens no sessions, and snapshots use the old format unless sessions already
      * exist. A snapshot in the old format contains no hash of the applied entries. If a member restarts from such a

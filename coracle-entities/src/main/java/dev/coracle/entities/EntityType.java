@@ -20,11 +20,14 @@ import java.util.function.Function;
  * long left = Entities.of(host, TYPE).of("alice").call(new Book(-500)).join();
  * }</pre>
  *
- * <p>The classes of states, rows, commands and results may change between versions of the application. Without any
- * declaration, you can add and reorder fields, widen or box a number, wrap a field in {@code Optional}, remove a result's
- * field, and add constants, permitted classes, commands and tables. Declare other changes with methods such as
- * {@link #renamedField}, {@link #droppedField} and {@link #migrate(Class, Function) migrate}. A host with an undeclared
- * change does not start, or does not become ready. Keep a declaration until {@link EntityAdmin#migrate} reports that it
+ * <p>The classes of states, rows, commands and results may change between versions of the application. Some changes are
+ * converted automatically: adding or reordering fields, widening or boxing a number, wrapping a field in
+ * {@code Optional}, removing a result's field, and adding enum constants, subtypes of a sealed interface, commands or
+ * tables.
+ *
+ * <p>You must declare all other changes, with methods such as {@link #renamedField}, {@link #droppedField} and
+ * {@link #migrate(Class, Function) migrate}. A host with an undeclared change refuses to start. If its data directory is
+ * empty, the host starts but does not become ready. Keep a declaration until {@link EntityAdmin#migrate} reports that it
  * can be deleted.
  *
  * @param <S> the type of the entities' state

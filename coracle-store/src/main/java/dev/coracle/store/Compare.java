@@ -51,7 +51,7 @@ public record Compare(Span span, Target target, Relation relation, long number, 
         return createRevision(span, 0);
     }
 
-    /** Returns a condition that is true if the key was created at the given revision. */
+    /** Returns a condition that is true if every key in the span was created at the given revision. */
     public static Compare createRevision(Span span, long revision) {
         return new Compare(span, Target.CREATE_REVISION, Relation.EQUAL, revision, ByteString.EMPTY);
     }
@@ -64,7 +64,7 @@ public record Compare(Span span, Target target, Relation relation, long number, 
         return new Compare(span, Target.MOD_REVISION, Relation.EQUAL, revision, ByteString.EMPTY);
     }
 
-    /** Returns a condition that is true if the key has the given value. */
+    /** Returns a condition that is true if the span is not empty, and every key in the span has the given value. */
     public static Compare value(Span span, ByteString value) {
         return new Compare(span, Target.VALUE, Relation.EQUAL, 0, value);
     }

@@ -82,7 +82,7 @@ final class WalMaintenanceWorker implements Agent {
     /** The target length of {@link #filling}, which exceeds the segment size if a reused file was already longer. */
     private long wanted;
 
-    /** The number of bytes that are already allocated for {@link #filling}. */
+    /** The disk space, in bytes, that has been preallocated so far for the next segment file. */
     private volatile long allocated;
 
     private int nextName;

@@ -55,10 +55,7 @@ public final class SkippedLogEntryTracker {
         pending.add(entry.index());
     }
 
-    /**
-     * Registers a log entry whose command is to be skipped because the stored data marks it as skipped. This applies
-     * even if this member's own settings do not name the entry.
-     */
+    /** Registers a log entry that an operator chose to skip in an earlier run, as recorded in the data directory or in the entry itself. The command is then skipped even if this member's settings do not name the entry. */
     public void inherit(long index) {
         pending.add(index);
     }

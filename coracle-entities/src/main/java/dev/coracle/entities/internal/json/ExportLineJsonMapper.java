@@ -50,9 +50,9 @@ public final class ExportLineJsonMapper {
     private final Map<Long, ValueSchema> byId = new HashMap<>();
     private ValueJsonConverter values = new ValueJsonConverter(true);
 
-    /**
-     * Creates a converter, given the schemas that the shards' leaders use. A file without a header is read with these
-     * schemas.
+    /** Creates a mapper between entities' binary values and the JSON lines of an export file.
+     *
+     * @param schemas the cluster's current schemas of the entity type. They also apply to an imported file that does not list its own schemas
      */
     public ExportLineJsonMapper(Map<String, byte[]> schemas) {
         schemas.forEach((role, bytes) -> ofLeader.put(role, schemaOf(bytes)));

@@ -119,11 +119,7 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
         worker.execute(this::check);
     }
 
-    /**
-     * Receives the group's current record in the catalogue. If the record has changed, schedules a check of whether the
-     * group's members still match it. Called on the root group's worker thread for each new state of the group
-     * catalogue.
-     */
+    /** Updates this Raft group's metadata, which lists the hosts that should have its replicas. If the metadata has changed, schedules a check of whether the actual members still match. Called on the worker thread of the cluster's metadata group. */
     public void onRow(GroupMetadata current) {
         if (!current.equals(row)) {
             row = current;
