@@ -43,7 +43,10 @@ final class BackupFileReader extends InputStream {
         return path.toString().equals("-");
     }
 
-    /** Checks whether this is a backup of a cluster of hosts, by peeking at the first bytes without consuming them. */
+    /**
+     * Checks whether this is a backup of a cluster of multi-group hosts, by peeking at the first bytes without
+     * consuming them.
+     */
     boolean isOfHosts() throws IOException {
         byte[] magic = "CoraHost".getBytes(StandardCharsets.US_ASCII);
         in.mark(magic.length);

@@ -65,13 +65,16 @@ final class ClusterConnectionOptions {
                 String.valueOf(e.getMessage()).replaceFirst("^address(es)?: ", "--at: "), e);
     }
 
-    /** Returns whether the cluster consists of hosts. The client must already have received a response from it. */
+    /**
+     * Returns whether the cluster consists of multi-group hosts rather than standalone members. The client must already
+     * have received a response from it.
+     */
     static boolean areHosts(ClusterClient cluster) {
         return cluster.kind().map(ClusterKind::toString).orElse("").equals("host");
     }
 
     /**
-     * Fails the command unless the cluster consists of hosts.
+     * Fails the command unless the cluster consists of multi-group hosts.
      *
      * @param what the subcommand or option that requires hosts, for the error message
      */

@@ -39,7 +39,7 @@ final class ClusterStatusFormatter {
         return align(rows);
     }
 
-    /** Returns whether the members are hosts, which is the case if any of them reports group counts. */
+    /** Returns whether the members are multi-group hosts, which is the case if any of them reports group counts. */
     static boolean areHosts(List<MemberReport> reports) {
         return reports.stream().anyMatch(report -> report.groups().isKnown());
     }

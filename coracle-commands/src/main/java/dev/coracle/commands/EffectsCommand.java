@@ -90,8 +90,8 @@ final class EffectsCommand extends MembershipCommands.Operation {
                     "--group: name one group or shard, such as accounts/3, since each has its own ids and gaps");
         }
         try (HostClient hosts = cluster.openHosts()) {
-            // Run a search for message gaps first, because each sending group learns of its gaps from that search and
-            // then includes them in its status. Ignore a failure, because the rest of the status is still useful.
+            // Search for messages lost between groups (gaps) first, because each sending group then lists the gaps
+            // found in its status. Ignore a failure, because the rest of the status is still useful.
             hosts.gaps().handle((report, failure) -> report).join();
         }
         return groups.forEach(
@@ -168,7 +168,7 @@ final class EffectsCommand extends MembershipCommands.Operation {
                 throw new IllegalArgumentException("--drop: \"" + GroupStatusFormatter.visible(topic)
                         + "\" has no pending events; without options, this command lists the topics that have");
             }
-            // An older leader (format level 7) cannot count events, so tolerate a failure of the count.
+            // Tolerate a failure of the count, because a leader that runs an older Coracle release cannot count events.
             String count = effects.countEvents(topic, last)
                     .handle((number, failure) -> failure == null ? number.toString() : "an unknown number")
                     .join();

@@ -5,9 +5,8 @@ import java.io.PrintWriter;
 import java.util.function.Consumer;
 
 /**
- * Prints the last event that each group had emitted according to its restored or recovered data. Unless
- * {@code --publish} was given, this class first prints a note that no events are published until the operator allows
- * it.
+ * Prints each group's last event that survived a restore or recovery. Unless {@code --publish} was given, first prints
+ * a note that no events are published until the operator allows it.
  */
 final class LastEventPrinter implements Consumer<LastEvent> {
     private final PrintWriter out;

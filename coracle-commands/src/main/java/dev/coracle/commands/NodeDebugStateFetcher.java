@@ -11,7 +11,10 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 
-/** Fetches and formats the debug state of a running node, using the RPC that raftify defines for it. */
+/**
+ * Fetches and formats the debug state of a running node, using the debug RPC of raftify, a Rust Raft library with which
+ * Coracle is compatible.
+ */
 final class NodeDebugStateFetcher {
     private static final Duration PATIENCE = Duration.ofSeconds(5);
 

@@ -40,10 +40,7 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
      */
     private final Map<String, String> sources = new LinkedHashMap<>();
 
-    /**
-     * For options that have several names (aliases), maps each name to the name with which the user actually set the
-     * option.
-     */
+    /** Maps each alias of an option to the alias that the user actually used. */
     private Map<String, String> usedNames = Map.of();
 
     /**
@@ -111,9 +108,9 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
     }
 
     /**
-     * Adds a note to an error message that says where the values of the options mentioned in it came from, such as an
-     * environment variable. Options that were given on the command line get no note. If an option has several names,
-     * the message is changed to use the name with which the option was set.
+     * Extends an error message with the source, such as an environment variable, of each option that the message
+     * mentions. Options that were given on the command line get no note. If an option has several names, the message is
+     * changed to use the name with which the option was set.
      */
     public String withSources(String error) {
         String text = OPTION.matcher(error)

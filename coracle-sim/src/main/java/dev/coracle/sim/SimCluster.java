@@ -25,9 +25,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A deterministic simulation of a cluster of Raft nodes. A single thread runs the agents of all nodes, in an order that
- * the seed determines. A slow disk is simulated by skipping its writer agent. The same seed and the same calls always
- * produce the same run.
+ * A deterministic simulation of a cluster of Raft nodes. A single thread runs the tasks (agents) that a real node runs
+ * on separate threads, in an order that the seed determines. A slow disk is simulated by not running the task that
+ * writes the log. The same seed and the same calls always produce the same run.
  */
 public final class SimCluster {
     /** The length of a tick. An election timeout is ten ticks. */
@@ -218,7 +218,8 @@ public final class SimCluster {
     }
 
     /**
-     * Advances the simulation by one short step, which delivers the messages that are due and runs most agents once.
+     * Advances the simulation by one short step, which delivers the messages that are due and runs most of the nodes'
+     * tasks once.
      */
     public void step() {
         clock.advance(50_000 + random.nextInt(1_500_000));

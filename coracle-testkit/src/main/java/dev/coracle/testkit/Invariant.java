@@ -7,8 +7,8 @@ public enum Invariant {
     /** A member votes for at most one candidate in a term, and remembers its term and vote across restarts (§5.2). */
     ONE_VOTE_A_TERM,
     /**
-     * A member ID is only ever used with one data directory. For example, a member whose disk was wiped never runs
-     * under its old ID.
+     * Each member ID belongs to exactly one data directory. For example, a member whose disk was wiped never runs under
+     * its old ID.
      */
     ONE_DIRECTORY_AN_ID,
     /**
@@ -52,8 +52,8 @@ public enum Invariant {
     OWN_INVARIANTS,
     /**
      * A member that is started on an outdated copy of its data directory must stop. This is required only if the
-     * cluster can detect that the copy is outdated. For that, another member that is still running must have seen this
-     * member run on the original directory after the copy was made.
+     * cluster can tell that the copy is outdated: a peer must have seen the member use the original directory after the
+     * copy was made, and that peer must still be running.
      */
     COPIES_REFUSED,
     /** No member rejects its files as damaged unless a fault has damaged them. */
@@ -108,8 +108,8 @@ public enum Invariant {
     EQUAL_STATES_VERIFY,
     /**
      * A member never has to apply a log entry that needs a newer application version or Coracle data format than the
-     * member supports. All members agree on the cluster's minimum data format at each log index. No command needs a
-     * newer format than the minimum at its index.
+     * member supports. At each log index, all members agree on which data format version the cluster requires, and the
+     * command at that index needs no newer one.
      */
     VERSIONS_SUFFICE,
     /**
@@ -170,8 +170,8 @@ public enum Invariant {
     LOCKS_FOLLOW_THE_LEADER,
     /**
      * The data in a store never outgrows the members' JVM heaps. The leader limits the size of the data according to
-     * the smallest heap that it knows of. A full store still lets clients delete keys, and afterwards accepts new data
-     * again.
+     * the smallest member heap that is known to it. A full store still lets clients delete keys, and afterwards accepts
+     * new data again.
      */
     STATE_FITS_HEAPS,
     /**
@@ -233,8 +233,8 @@ public enum Invariant {
     TROUBLE_IS_REPORTED,
 
     /**
-     * If the member embedded in a process has a hanging or full disk, that process can still use the store. It acquires
-     * locks, receives watch events, and learns when it has lost a lock.
+     * An application process that embeds a store member can still use the store when that member's disk hangs or is
+     * full. The process acquires locks, receives watch events, and learns when it has lost a lock.
      */
     STALLED_MEMBER_BLOCKS_NOBODY,
 
@@ -269,8 +269,8 @@ public enum Invariant {
     EFFECTS_BOUNDED,
 
     /**
-     * After all faults have ended, all pending events, timers and messages are processed. There is no deadlock even if
-     * groups whose outgoing queues are full send messages to each other in a cycle.
+     * After all faults have ended, all pending events, timers and messages are processed. Groups that send messages to
+     * each other in a cycle do not deadlock, even if all their outgoing queues are full.
      */
     EFFECTS_COMPLETE,
 
@@ -337,8 +337,8 @@ public enum Invariant {
     HEAPS_KEEP_ROOM,
 
     /**
-     * A host does not report itself as ready while one of its replicas fails or hangs at startup, if that replica's
-     * group works on other hosts. A rolling deployment of a faulty release therefore stops at the first host.
+     * If a replica fails or hangs at startup although its group works on other hosts, the replica's host does not
+     * report itself as ready. A rolling deployment of a faulty release therefore stops at the first host.
      */
     BAD_RELEASES_HALT
 }

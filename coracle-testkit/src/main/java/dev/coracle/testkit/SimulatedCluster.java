@@ -70,7 +70,7 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
         this.processes = cluster.processes();
     }
 
-    /** Returns the internal {@code Cluster} to which this class delegates. Only the testkit's own tests use it. */
+    /** Returns the internal cluster to which this class delegates. Only the testkit's own tests use it. */
     SingleGroupCluster<C, R> internals() {
         return cluster;
     }

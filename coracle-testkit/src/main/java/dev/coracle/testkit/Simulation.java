@@ -83,10 +83,10 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     }
 
     /**
-     * Like {@link #ofRegisters}, but the registers are in a {@link dev.coracle.DiskStateMachine} on the simulated
-     * disks. Each run has fewer client actions than with {@code ofRegisters}, and adds faults that affect checkpoints
-     * (snapshots made of files). A quarter of the seeds start with in-memory state machines and switch to on-disk ones
-     * in a rolling upgrade.
+     * Returns a simulation of the key-value workload of {@link #ofRegisters}, with the state kept in a
+     * {@link dev.coracle.DiskStateMachine} on the simulated disks. Each run has fewer client actions than with
+     * {@code ofRegisters}, and adds faults that affect checkpoints (snapshots made of files). A quarter of the seeds
+     * start with in-memory state machines and switch to on-disk ones in a rolling upgrade.
      */
     public static Simulation<?, ?, ?> ofRegistersOnDisk() {
         // Pad the commands, so that leaders send checkpoints. A leader sends one only if it is smaller than the log
@@ -113,8 +113,10 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
 
     /**
      * Returns a simulation of a {@link dev.coracle.store.Store} cluster and of client processes that use the store's
-     * locks, elections, maps and counters. Faults are injected into the client processes too. When you replay a run
-     * with {@link #only}, select those client faults through {@code operationNumbers}, not {@code faultNumbers}.
+     * locks, elections, maps and counters. Faults are injected into the client processes too.
+     *
+     * <p>The method {@link #only} can replay a run with a subset of its faults and operations. For that purpose, a
+     * fault in a client process counts as an operation, so list it in that method's second argument.
      */
     public static Simulation<?, ?, ?> ofSharedStructures() {
         return new Simulation<>(
@@ -147,9 +149,9 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     }
 
     /**
-     * Returns a simulation of events, timers, messages between groups, and idempotency keys. A run uses standalone
-     * members if its random seed is even, and multi-group hosts if the seed is odd. Half of the runs end by restoring
-     * the cluster to an older state.
+     * Returns a simulation of state machines that publish events, set timers and send messages to other groups, and of
+     * clients that retry with idempotency keys. A run uses standalone members if its random seed is even, and
+     * multi-group hosts if the seed is odd. Half of the runs end by restoring the cluster to an older state.
      */
     public static Simulation<?, ?, ?> ofEffects() {
         return new Simulation<>(
@@ -184,8 +186,9 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
      * create, delete, move, back up, restore, repair and recover groups. It checks that no money or event is lost
      * without being reported; see {@link Invariant#LOSSES_ARE_REPORTED}.
      *
-     * <p>In this simulation, the operation numbers that {@link #only} takes refer to the operators' actions. The
-     * {@link SeedReport} of a run does not count elections, commands or snapshots.
+     * <p>The method {@link #only} can replay a run with a subset of its operations. In this simulation, an operation is
+     * an operator's action, not a client request. The {@link SeedReport} of a run does not count elections, commands or
+     * snapshots.
      */
     public static Simulation<?, ?, ?> ofBank() {
         return new Simulation<>(
@@ -198,7 +201,8 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     }
 
     /**
-     * Like {@link #of}, but runs the workload on {@link dev.coracle.RaftHost}s, in a group and in a set of shards.
+     * Returns a simulation that runs the given workload on {@link dev.coracle.RaftHost}s, both in a single Raft group
+     * and in a set of shards. For standalone members, use {@link #of}.
      *
      * @param workloads creates a new workload for each group of each run
      */

@@ -67,7 +67,10 @@ final class ClusterTortureRun implements TortureRun {
     private final List<ClusterMemberProcess> members = new CopyOnWriteArrayList<>();
 
     private final List<Check> checks = new ArrayList<>();
-    /** The host-specific parts of the run, or null if the members are standalone memstore processes. */
+    /**
+     * The parts of the run that apply only to multi-group hosts, or null if the members are standalone key-value
+     * servers (memstore).
+     */
     private final @Nullable MultiGroupTortureSupport hosts;
 
     /**
@@ -158,7 +161,7 @@ final class ClusterTortureRun implements TortureRun {
 
     @Override
     public List<Check> run() throws IOException, ShellException, InterruptedException, NotHereException {
-        // An upgrade test adds a member during the run, so build the lab for one more member.
+        // An upgrade test adds a member during the run, so size the environment for one more member.
         int most = options.older == null ? options.nodes : options.nodes + 1;
         TortureEnvironment lab = TortureEnvironment.build(options.folder, most, options.confined, options.isLying);
         try (hosts) {
@@ -443,7 +446,10 @@ final class ClusterTortureRun implements TortureRun {
                 upgrade.snapshotsToNewer() + " by the newer one, " + upgrade.snapshotsToOlder() + " by the older one");
     }
 
-    /** Returns a description of a member's state, with its hash, or "none" if the member does not respond. */
+    /**
+     * Returns the number of entries in a member's map and a hash of those entries, or "none" if the member does not
+     * respond.
+     */
     private String state(ClusterMemberProcess member) throws InterruptedException {
         JsonNode digest = web.json(member.process(), "/digest");
         String hash = hosts == null
@@ -453,8 +459,8 @@ final class ClusterTortureRun implements TortureRun {
     }
 
     /**
-     * Reads every key that was ever used, and checks the keys that were written only once against the outcomes of their
-     * writes.
+     * Reads every key that was ever used. For a key that was written only once, checks that the result matches the
+     * reported outcome of that write.
      */
     private void readBack(ReadWriteWorkload clients, RequestHistoryRecorder recorder) throws InterruptedException {
         Map<Long, Web.Answer> found = new TreeMap<>();

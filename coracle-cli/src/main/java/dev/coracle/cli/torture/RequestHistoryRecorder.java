@@ -161,7 +161,7 @@ final class RequestHistoryRecorder {
     }
 
     /**
-     * Returns one of the recent writes that {@code addOnceWrite} has recorded, or null if it has recorded none.
+     * Returns a recent write to a write-once key, or null if there is none.
      *
      * @param fromTheEnd how many writes to go back; 0 selects the latest write
      */

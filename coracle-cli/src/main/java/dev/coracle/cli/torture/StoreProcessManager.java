@@ -24,8 +24,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * The member and lock-holder processes of a store under torture. Each is another instance of this program, started with
- * the option {@link #PART}.
+ * Manages the processes of the store's fault injection test: its members, and the clients that hold its locks. Each is
+ * another instance of this program, started with the option {@link #PART}.
  */
 final class StoreProcessManager {
     static final String PART = "--part";

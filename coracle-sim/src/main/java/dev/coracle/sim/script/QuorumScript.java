@@ -149,8 +149,8 @@ final class QuorumScript implements ScriptInterpreter {
         }
 
         /**
-         * Checks that lowering the index of a voter that is already below the committed index does not change the
-         * committed index.
+         * Checks that the quorum's committed index stays the same when a voter that is already behind it falls further
+         * behind.
          */
         private static void compareOverlaid(StringBuilder answer, IdSet voters, Acked acked, long index) {
             for (long id : voters.toList()) {

@@ -76,8 +76,8 @@ final class ScriptNode {
 
     /**
      * The last applied index and term, and the current configuration. A restart resumes from these values. A snapshot
-     * from the leader updates this field, but leaves the state in {@link #newest} unchanged, as etcd's test runner
-     * does.
+     * from the leader updates this field, but leaves the state machine's data in {@link #newest} unchanged, as etcd's
+     * test runner does.
      */
     private SnapshotMetadata applied;
 

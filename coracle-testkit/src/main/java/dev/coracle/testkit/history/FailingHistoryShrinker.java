@@ -74,8 +74,8 @@ final class FailingHistoryShrinker<S extends @Nullable Object, I, O extends @Nul
         int last = whole.required.size() - 1;
         LinearizationSearchState<S> furthest = whole.furthest();
         // Find the shortest prefix of the history that is not linearizable. First try the prefix that ends with the
-        // operation at which the check of the whole history got stuck, because that is usually the answer. If that
-        // prefix is not proved non-linearizable, binary-search the longer prefixes.
+        // operation that the original check failed to linearize, because that is usually the answer. If that prefix is
+        // not proved non-linearizable, binary-search the longer prefixes.
         int low = furthest == null ? 0 : furthest.rank;
         for (int end = low; low < last; end = (low + last) / 2) {
             LinearizationSearch<S, I, O> prefix = until(end, configurationsPerTrial);

@@ -104,14 +104,14 @@ final class LinearizationSearch<S extends @Nullable Object, I, O extends @Nullab
 
     private final Map<LinearizationSearchState<S>, LinearizationSearchState<S>> visited = new LinkedHashMap<>();
     /**
-     * The work queues of the search: the nodes to which the search has yet to try appending an answered operation.
-     * There is one queue for each {@link LinearizationSearchState#rank}.
+     * The search's work queues. They hold partial linearizations that still have to be extended with an answered
+     * operation. Queue i holds those whose first missing answered operation has index i.
      */
     private final List<ArrayDeque<LinearizationSearchState<S>>> waiting = new ArrayList<>();
     /**
-     * The search nodes to which the search has yet to try appending an unanswered operation. A node moves here from
-     * {@link #waiting} once the answered operations have been tried. There is one queue for each
-     * {@code LinearizationSearchState.rank}.
+     * The partial linearizations that still have to be extended with an unanswered operation. They move here from
+     * {@link #waiting} once all answered operations have been tried. Queue i holds those whose first missing answered
+     * operation has index i.
      */
     private final List<ArrayDeque<LinearizationSearchState<S>>> waitingForOptional = new ArrayList<>();
 
@@ -320,8 +320,9 @@ final class LinearizationSearch<S extends @Nullable Object, I, O extends @Nullab
     }
 
     /**
-     * Returns whether the operation indexes in {@code effects} include one, other than {@code placed}, that the search
-     * node {@code from} has not linearized yet. The scan runs backwards, because a match is most likely at the end.
+     * Returns whether {@code effects} contains the index of an operation that is still available: one that is not
+     * {@code placed}, and is not yet linearized in the search node {@code from}. The scan runs backwards, because a
+     * match is most likely at the end.
      */
     private boolean hasAnother(int[] effects, LinearizationSearchState<S> from, int placed) {
         for (int at = effects.length - 1; at >= 0; at--) {
@@ -542,16 +543,16 @@ final class LinearizationSearch<S extends @Nullable Object, I, O extends @Nullab
     }
 
     /**
-     * Returns the model states that the search visited on its way to linearizing the answered operations 0 to
-     * {@code rank}. The set is complete only if the search was exhaustive, or if it failed at a later operation.
+     * Returns the model states that the search visited on its way to linearizing the answered operations with indexes 0
+     * to {@code rank}. The set is complete only if the search was exhaustive, or if it failed at a later operation.
      */
     Set<S> statesUntil(int rank) {
         return states(configuration -> configuration.fromRank <= rank);
     }
 
     /**
-     * Returns the model states that the search reached with the step that finished linearizing the answered operations
-     * 0 to {@code rank}.
+     * Returns the possible model states at the point where the answered operations with indexes 0 to {@code rank} have
+     * just all been linearized.
      */
     Set<S> statesAt(int rank) {
         return states(configuration -> configuration.fromRank <= rank && configuration.rank > rank);

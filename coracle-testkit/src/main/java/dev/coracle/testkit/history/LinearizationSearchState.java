@@ -45,8 +45,8 @@ final class LinearizationSearchState<S extends @Nullable Object> {
     private final int hash;
 
     /**
-     * The lowest {@link #rank} (progress through the history) among this node's direct predecessors in the search. It
-     * is -1 for the node at which the search started.
+     * The lowest {@link #rank} among the search nodes that lead directly to this one, or -1 for the initial node. A
+     * node's rank is the index of the first answered operation that it has not linearized.
      */
     int fromRank;
     /**

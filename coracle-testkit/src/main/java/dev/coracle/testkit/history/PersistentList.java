@@ -9,9 +9,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable list to which an element can be appended in constant time. Appending creates a new chain that holds the
- * new element and points to the old chain. Two chains are compared from their ends backwards, and only until they reach
- * a chain that both point to. That usually takes one or two steps.
+ * An immutable linked list with constant-time append. Appending creates a node that holds the new element and points to
+ * the old list. Two lists are compared from their ends backwards, and only until they reach a shared node. That usually
+ * takes one or two steps.
  */
 final class PersistentList<V> extends AbstractList<V> {
     private final @Nullable PersistentList<V> front;
@@ -19,9 +19,8 @@ final class PersistentList<V> extends AbstractList<V> {
     private final int size;
     private final int hash;
     /**
-     * The fixed list with which {@link Prefix#fits} last found this chain to be compatible, meaning that one is a
-     * prefix of the other. It is cached so that the same elements are not compared again. Null if no such comparison
-     * has succeeded.
+     * Caches the last successful {@link Prefix#fits} test, so that the same elements are not compared again. This list
+     * is a prefix or an extension of the cached one. Null if no test has succeeded.
      */
     private @Nullable Prefix<V> fitted;
 
@@ -111,10 +110,7 @@ final class PersistentList<V> extends AbstractList<V> {
         return hash;
     }
 
-    /**
-     * Tests many chains against one fixed list. A {@link PersistentList} <em>fits</em> if the chain is a prefix of the fixed
-     * list, or the fixed list is a prefix of the chain.
-     */
+    /** Tests whether a {@link PersistentList} is a prefix or an extension of one fixed list. */
     static final class Prefix<V> {
         private final List<V> elements;
 

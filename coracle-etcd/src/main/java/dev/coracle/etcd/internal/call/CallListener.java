@@ -46,7 +46,7 @@ abstract class CallListener extends ServerCall.Listener<byte[]> {
 
     abstract void handle(byte[] request) throws CodecException;
 
-    /** Called when memory has become available for a response that could not be sent earlier for lack of memory. */
+    /** Called when memory has become available for a response that had to wait for it. */
     abstract void onRoom();
 
     /** Checks whether the call needs {@link #onTick}. Thread-safe. */

@@ -18,8 +18,8 @@ public abstract class CallMemoryTracker {
     private boolean done;
 
     /**
-     * The call that receives the requests. This field and {@code claim}, the call's memory reservation, are null if the
-     * call was refused immediately.
+     * The call whose request memory is tracked. This field and {@code claim}, the call's memory reservation, are null
+     * if the call was refused immediately.
      */
     private @Nullable EtcdCall call;
 

@@ -74,7 +74,10 @@ public final class EtcdCall implements Executor {
      */
     private boolean needsLateClose;
 
-    /** Whether the response for which {@link #room} has reserved memory has already been passed to gRPC. */
+    /**
+     * Whether the current response has already been passed to gRPC. {@link #room} is that response's memory
+     * reservation.
+     */
     private boolean sending;
 
     private int stalledTicks;
@@ -250,7 +253,7 @@ public final class EtcdCall implements Executor {
         }
     }
 
-    /** Releases memory that was granted for a response that is no longer needed. */
+    /** Releases the memory reserved for a response, if that response no longer needs to be sent. */
     void releaseUnusedRoom() {
         if (!sending && room.isHeld()) {
             room.release();

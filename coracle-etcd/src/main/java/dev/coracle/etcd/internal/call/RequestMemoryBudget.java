@@ -27,8 +27,8 @@ final class RequestMemoryBudget {
 
     /**
      * A connection that uses at most this much memory counts as small, and is favored in two ways. First, small
-     * connections together may exceed the budget by an eighth. Second, their calls are not evicted merely because other
-     * evicted calls have yet to free their memory.
+     * connections together may exceed the budget by an eighth. Second, their calls are not refused just because
+     * previously refused calls still occupy memory.
      */
     private static final int MODEST_BYTES = 32 << 10;
 
@@ -43,8 +43,8 @@ final class RequestMemoryBudget {
     private long usedBytes;
 
     /**
-     * The memory of calls that have been evicted, but whose event loops have not freed it yet. It is not included in
-     * {@link #usedBytes}.
+     * The memory still occupied by calls that were refused to free space (evicted), until their event loops release it.
+     * It is not included in {@link #usedBytes}.
      */
     private long evictedBytes;
 
@@ -91,8 +91,8 @@ final class RequestMemoryBudget {
         }
 
         /**
-         * Protects the call from being evicted from the memory budget, until its reservation is next resized. Returns
-         * false if the call has already been evicted.
+         * Prevents this call from being refused to free memory (evicted), until its reservation is next resized.
+         * Returns false if the call has already been evicted.
          */
         boolean maybePin() {
             if (bytes != 0) {

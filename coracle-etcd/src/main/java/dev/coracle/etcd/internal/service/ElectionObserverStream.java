@@ -15,8 +15,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Streams each leader of an election, and each value that the leader proclaims. An observer that falls behind the
- * retained history skips to the current state.
+ * Serves etcd's {@code Observe} call, which streams each winner of a client election and each value that the winner
+ * publishes. An observer that falls behind the retained history skips to the current state.
  */
 final class ElectionObserverStream implements StreamHandler {
     private final LocalStoreBackend backend;
@@ -29,8 +29,8 @@ final class ElectionObserverStream implements StreamHandler {
     private @Nullable Span queue;
 
     /**
-     * This stream's position in the store's event history. Null until the election's current leader has been sent to
-     * the client.
+     * This stream's position in the store's event history. Null until the current leader of the clients' election (not
+     * the Raft leader) has been sent to the client.
      */
     private @Nullable WatchHistoryCursor cursor;
 

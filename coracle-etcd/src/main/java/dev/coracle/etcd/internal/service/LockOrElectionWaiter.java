@@ -49,7 +49,7 @@ final class LockOrElectionWaiter {
     record Won(EtcdRequestParsers.LeaderKey place, long revision) {}
 
     /**
-     * A call's key in the queue.
+     * The key that represents a call in the queue of waiters for a lock or an election.
      *
      * @param revision the revision of the transaction that created or found the key
      */
@@ -65,8 +65,8 @@ final class LockOrElectionWaiter {
     private final CompletableFuture<Won> won = new CompletableFuture<>();
 
     /**
-     * The actions that cancel the waits on this call's own key and on its predecessor's key. Confined to the call's
-     * event loop.
+     * The actions that cancel this call's two watches: one on its own key in the lock's queue, and one on the key ahead
+     * of it. Confined to the call's event loop.
      */
     private final List<Runnable> waits = new ArrayList<>(2);
 

@@ -48,8 +48,8 @@ public final class WatchHistoryCursor {
     private @Nullable Runnable wait;
 
     /**
-     * The last wait found no events in the key range up to this revision, so the cursor can skip ahead to it. The value
-     * is -1 while a wait is in progress. Written by the thread that applies log entries.
+     * The revision up to which the last wait found no events in the watched key range. The cursor can skip ahead to it.
+     * The value is -1 while a wait is in progress. Written by the thread that applies log entries.
      */
     private volatile long quietRevision = -1;
 

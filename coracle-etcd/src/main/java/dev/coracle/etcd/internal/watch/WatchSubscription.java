@@ -56,8 +56,8 @@ final class WatchSubscription {
     }
 
     /**
-     * Returns how many watches a watch on this key range counts as, for the server's limit on watches. A watch with
-     * long keys counts as several, so that the limit also bounds memory.
+     * Returns how many units of the server's watch limit a watch on this key range uses. Long keys use several units,
+     * so that the limit also bounds memory.
      */
     static int weightOf(Span span) {
         return 1 + (span.key().size() + span.end().size()) / KEY_BYTES_PER_WATCH;

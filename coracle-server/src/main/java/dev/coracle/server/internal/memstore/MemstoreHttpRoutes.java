@@ -61,7 +61,7 @@ public final class MemstoreHttpRoutes implements StateMachineHttpRoutes {
     private static final int DEFAULT_PAGE = 100;
     private static final int MOST_PAGE = 1_000;
 
-    /** A page ends once its values total this many characters. */
+    /** The total length of values, in characters, at which {@code GET /store} stops adding entries to a response. */
     private static final long PAGE_CHARACTERS = 1 << 20;
 
     private static final Pattern ETAG = Pattern.compile("\"([0-9a-f]{32})\"");

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 
 /**
  * Parses the option that lists a cluster's initial members. The option's value is either a comma-separated list of
- * {@code ID=HOST:PORT} items, or the path of a {@link ClusterConfigParser}.
+ * {@code ID=HOST:PORT} items, or the path of a TOML file that {@link ClusterConfigParser} reads.
  */
 public final class InitialMembersParser {
     /**

@@ -1,4 +1,4 @@
-/** The options that only {@code store} has, such as those of etcd's client API. */
+/** The options that are specific to the {@code store} command, such as those of its etcd-compatible API. */
 @NullMarked
 package dev.coracle.server.internal.store;
 

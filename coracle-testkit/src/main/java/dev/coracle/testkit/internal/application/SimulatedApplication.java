@@ -62,8 +62,8 @@ public final class SimulatedApplication<C, R extends @Nullable Object, S extends
     private final Codec<RequestIdEnvelope<R>> results;
 
     /**
-     * Whether command validation may refuse the retry of an already applied command. This imitates an application that
-     * rejects duplicate keys.
+     * Whether command validation may reject a retried command because the first attempt was already applied. This
+     * imitates an application that rejects duplicate keys.
      */
     private final boolean refusesDuplicates;
 
@@ -179,8 +179,8 @@ public final class SimulatedApplication<C, R extends @Nullable Object, S extends
     public static long lastIndexIn(byte[] backup) {
         String text = new String(backup, StandardCharsets.ISO_8859_1);
         long last = 0;
-        // A backup of an on-disk state machine also contains older states, each with its own marker. Take the highest
-        // index.
+        // A backup of an on-disk state machine may contain several versions of the state, each tagged with MARKER and a
+        // log index. Take the highest index.
         for (int at = text.indexOf(MARKER); at >= 0; at = text.indexOf(MARKER, at + 1)) {
             last = Math.max(last, ByteBuffer.wrap(backup).getLong(at + MARKER.length()));
         }

@@ -15,8 +15,8 @@ import java.time.Instant;
  */
 public record WorkloadEffectsAdapter<C>(Effects<RequestIdEnvelope<C>> outer) implements Effects<C> {
     /**
-     * The topic to which all of a workload's events are emitted, whichever topic the workload named. The members then
-     * store and compare the events.
+     * The single topic that receives all of a workload's events, regardless of the topic that the workload named.
+     * Emitting the events makes the members store and compare them.
      */
     public static final Topic<byte[]> TOPIC = Topic.of("workload", Codec.bytes());
 

@@ -30,8 +30,8 @@ final class AccountHistoryTracker {
     /** The expected contents of a backup. */
     private static final class Contents {
         /**
-         * Each group's journal when the backup began. Omits groups that were created, deleted, restored or recovered
-         * during the backup.
+         * Each group's list of bookings when the backup began. Omits groups that were created, deleted, restored or
+         * recovered during the backup.
          */
         final Map<String, List<Booking>> journals = new TreeMap<>();
 
@@ -71,8 +71,8 @@ final class AccountHistoryTracker {
     private final Map<BackupAttempt, Contents> backups = new HashMap<>();
 
     /**
-     * Maps each booking to the group in whose journal it first appeared. A restored or recovered group counts as a
-     * different group, with its own {@code GroupIncarnation}.
+     * Maps each booking to the group that first recorded it. A restored or recovered group counts as a different group,
+     * with its own {@code GroupIncarnation}.
      */
     private final Map<Booking, GroupIncarnation> authors = new LinkedHashMap<>();
 
@@ -146,8 +146,8 @@ final class AccountHistoryTracker {
     }
 
     /**
-     * Checks whether a debit was restored from a backup although its recipient has been deleted. A deletion counts only
-     * once the operator's check for lost messages has reported it.
+     * Checks whether a debit was restored from a backup, and pays a group that has been deleted. A deletion is ignored
+     * until the operator's check for lost messages has reported it.
      */
     boolean isRestoredForGoneGroup(Booking debit) {
         return !isCurrent(authorOf(debit))
@@ -160,8 +160,8 @@ final class AccountHistoryTracker {
     }
 
     /**
-     * Checks whether a booking was in the journal of a group that has since been deleted. A deletion counts only once
-     * the operator's check for lost messages has warned about deleted groups.
+     * Checks whether a booking belonged to a group that has since been deleted. A deletion is ignored until the
+     * operator's check for lost messages has warned about deleted groups.
      */
     boolean wasDeleted(Booking line) {
         GroupIncarnation author = authorOf(line);
@@ -184,17 +184,16 @@ final class AccountHistoryTracker {
             // The two resulting bookings are equal, so the audit cannot tell them apart and must ignore them.
             findings.excuse(line);
         }
-        // Do not compare the journals while a deliberately faulty release is deployed, because that release may make
-        // arbitrary bookings before it is stopped. The next audit reads the resulting journal instead.
+        // Do not compare the replicas' bookings while a deliberately faulty release is deployed, because that release
+        // may make arbitrary bookings before it is stopped. The next audit reads the resulting bookings instead.
         if (!findings.isInTrial()) {
             compare(life, journal, Math.min(life.journal.size(), journal.size()) - 1);
         }
     }
 
     /**
-     * Compares {@code journal} with the journal that this ledger has recorded for the group, starting at position
-     * {@code first}. Reports a violation if they differ. If {@code journal} is longer, its extra bookings are added to
-     * the recorded journal.
+     * Compares the bookings in {@code journal} with those already recorded for the group, starting at position
+     * {@code first}. Reports a violation if they differ, and records any additional bookings.
      */
     void compare(GroupIncarnation life, List<Booking> journal, int first) {
         for (int place = Math.max(0, first); place < journal.size(); place++) {
@@ -283,8 +282,8 @@ final class AccountHistoryTracker {
     }
 
     /**
-     * Returns a group's journal, without the lines that the group inherited by being restored as a copy of another
-     * group.
+     * Returns a group's bookings. If the group was restored as a copy of another group, the inherited bookings are left
+     * out.
      */
     List<Booking> ownLines(GroupIncarnation life) {
         return life.journal.stream()

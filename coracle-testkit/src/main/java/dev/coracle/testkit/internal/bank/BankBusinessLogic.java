@@ -24,8 +24,8 @@ public final class BankBusinessLogic {
     static final Topic<Booking> BOOKINGS = Topic.of("bookings", Booking.CODEC);
 
     /**
-     * The topic of an extra event that is emitted before each booking event, but only at odd application versions. A
-     * deliberately faulty release can emit it at even versions instead.
+     * The topic of an extra event that makes application versions behave differently. Odd versions emit this event
+     * before each booking event. A deliberately faulty release may emit it at even versions instead.
      */
     static final Topic<Booking> NOTICES = Topic.of("notices", Booking.CODEC);
 

@@ -54,8 +54,7 @@ final class BankEventConsumer {
             }
         } else if (ledger.isCurrent(author)) {
             // The receiver drops this event as a duplicate, because its ID is not higher than the last ID received. Do
-            // not count the event as delivered. Only events that a restore has brought back from an earlier incarnation
-            // of the group skip this branch.
+            // not count the event as delivered. (An event does count if it dates from before a restore of its group.)
             return;
         }
         if (author.name.equals(event.group())) {

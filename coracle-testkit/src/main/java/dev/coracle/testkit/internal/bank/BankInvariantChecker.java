@@ -223,9 +223,9 @@ final class BankInvariantChecker implements AdminOperationListener {
     }
 
     /**
-     * Returns the violations found for a deleted group. The deletion must have reported enough dropped timers to
-     * explain all lost work. That is one timer for each incomplete request, and one for each unsent transfer that was
-     * not reported as a dropped message. A timer may have been about to return such a transfer as undeliverable.
+     * Checks that the deletion of a group reported enough dropped timers to explain all lost work, and returns the
+     * violations. Each incomplete request needs one dropped timer. So does each undelivered transfer that was not
+     * reported as a dropped message, because a timer may have been about to return that transfer to its sender.
      */
     private List<String> auditDeletion(Deleted group) {
         List<String> found = new ArrayList<>(statements.audit(group.life));

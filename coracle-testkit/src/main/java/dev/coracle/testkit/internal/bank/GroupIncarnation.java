@@ -21,9 +21,8 @@ final class GroupIncarnation {
     final long key;
 
     /**
-     * The bookings with which the group's own list of bookings must begin. First come those that this incarnation is
-     * known to have inherited from a backup or a recovery. They are followed by all bookings that its replicas have
-     * made since.
+     * The expected prefix of the group's list of bookings. It consists of the bookings known to be inherited from a
+     * backup or a recovery, followed by all bookings that the replicas have made since.
      */
     final List<Booking> journal = new ArrayList<>();
 
@@ -40,7 +39,7 @@ final class GroupIncarnation {
     boolean isHeld;
 
     /**
-     * Whether a restore left this group out, although the group still existed when the backup finished. False if the
+     * Whether this group is missing after a restore, although it still existed when the backup finished. False if the
      * operator had already discarded the group by then.
      */
     boolean isLeftBehind;

@@ -43,8 +43,8 @@ public final class EventQueue {
     private int eventsAtThisTime;
 
     /**
-     * Returns the {@code ConcurrentAccessDetector} that protects this queue. A thread must stay inside the guard while it advances
-     * the simulated time.
+     * Returns the detector of concurrent access to this queue. A thread must call the detector's {@code enter} before
+     * it advances the simulated time, and {@code leave} afterward.
      */
     public ConcurrentAccessDetector guard() {
         return guard;

@@ -25,7 +25,8 @@ public record FaultAndOperationFilter(
     }
 
     /**
-     * Returns a copy of this plan with the operations renumbered, so that operation {@code first} becomes operation 0.
+     * Returns a copy of this filter with the operations renumbered, so that operation {@code first} becomes operation
+     * 0.
      */
     public FaultAndOperationFilter fromOperation(int first) {
         return operations == null

@@ -16,8 +16,8 @@ public final class MemberFilePaths {
     private MemberFilePaths() {}
 
     /**
-     * Returns the directory of the replica with the given storage key on a multi-group host. Snapshots and checkpoints
-     * are stored in it under the same names as in a standalone member's directory.
+     * Returns a replica's directory on a multi-group host. {@code key} is the number under which the host stores that
+     * replica's files. Snapshots and checkpoints have the same names there as in a standalone member's directory.
      */
     public static Path replica(long key) {
         return DIRECTORY.resolve("groups").resolve(HexFormat.of().toHexDigits(key));

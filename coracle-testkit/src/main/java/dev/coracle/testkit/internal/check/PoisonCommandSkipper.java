@@ -75,7 +75,7 @@ public final class PoisonCommandSkipper {
 
     /**
      * Configures a starting multi-group host to skip the log entries whose commands are known to throw. Unlike
-     * {@code configure}, this method does so whichever cluster the data directory belongs to, because a host's
+     * {@code configure}, this method does not check which cluster the data directory belongs to, because a host's
      * directory does not record the group's cluster ID.
      */
     public void configureHost(SimulatedMachine host, Consumer<String> skipEntry) {
@@ -111,9 +111,8 @@ public final class PoisonCommandSkipper {
     }
 
     /**
-     * Handles the error message of a stopped replica on a host. Returns true if the replica stopped at a command that
-     * throws, and its host was not configured to skip that command. In that case, the command's log entry is skipped
-     * from the host's next start on.
+     * Handles the error message of a stopped replica. Returns true if applying a command threw, and the host was not
+     * yet configured to skip that command. The host then skips it from its next start on.
      */
     public boolean onProblem(SimulatedMachine host, String text) {
         Matcher advice = ADVICE.matcher(text);

@@ -38,7 +38,10 @@ public final class SharedLogReader implements WalReader.Records {
     private final WalReader journal;
     private final LogAfterPowerLoss log;
 
-    /** The journal's entries after the last journal snapshot that was read, by index. */
+    /**
+     * The entries of the journal (the log that all groups on a host share), by index. Holds only those after the most
+     * recently read snapshot of the journal.
+     */
     private final TreeMap<Long, ByteBuffer> entries = new TreeMap<>();
 
     private long recordedSummary;
@@ -46,9 +49,9 @@ public final class SharedLogReader implements WalReader.Records {
     private long replayed;
 
     /**
-     * An entry file that the journal's latest snapshot lists but that is not on disk, or null. That is harmless if a
-     * later journal record makes the file obsolete, by deleting the replica or by committing a snapshot that reaches
-     * index {@code missingUpTo}.
+     * A file of log entries that is missing from the disk although the latest snapshot of the host's shared log lists
+     * it, or null. This is harmless if a later record makes the file obsolete, by deleting the replica or by committing
+     * a replica snapshot that reaches index {@code missingUpTo}.
      */
     private @Nullable Path missing;
 
@@ -69,8 +72,8 @@ public final class SharedLogReader implements WalReader.Records {
     }
 
     /**
-     * Returns a view of the durable log of the replica with the given storage key. If the replica is deleted, the view
-     * keeps its last contents.
+     * Returns a view of the durable log of the replica that the host stores under the number {@code key}. If the
+     * replica is deleted, the view keeps its last contents.
      */
     public static LogAfterPowerLoss open(SimDisk disk, long key, LogAfterPowerLoss.Listener listener) {
         return new SharedLogReader(disk, key, listener).log;
@@ -172,7 +175,7 @@ public final class SharedLogReader implements WalReader.Records {
         chain.entries.forEach(this::append);
     }
 
-    // ---- the summary
+    // ---- reading the shared log's snapshot (the "summary")
 
     private void readNewestSummary() {
         String recorded = String.format(Locale.ROOT, "%016x-%016x.snap", 1, readSummary);
@@ -220,8 +223,8 @@ public final class SharedLogReader implements WalReader.Records {
     }
 
     /**
-     * Reads the description of one replica's log from the journal's snapshot. If {@code wanted} is false, only advances
-     * {@code in} past the description.
+     * Reads the description of one replica's log from a snapshot of the host's shared log. If {@code wanted} is false,
+     * only advances {@code in} past the description.
      */
     private Chain chain(ByteBuffer in, boolean wanted) {
         ByteBuffer head = frame(in);
@@ -291,7 +294,7 @@ public final class SharedLogReader implements WalReader.Records {
                 .orElse(0);
     }
 
-    // ---- fields
+    // ---- decoding the fields of records
 
     private static ByteBuffer frame(ByteBuffer in) {
         int length = in.getInt();

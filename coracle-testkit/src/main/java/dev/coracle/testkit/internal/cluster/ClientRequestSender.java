@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends one client request, either through a member in the client's own process or through a {@link RaftClient}. If
- * several overloads of an API method would do the same, the gateway picks one at random, so that all are tested.
+ * several overloads of an API method would do the same, this class picks one at random, so that all are tested.
  */
 public abstract class ClientRequestSender<C, R> {
     /**
-     * A factory for gateways that send requests through a {@code RaftClient} rather than directly to a member. The
-     * client may run in the process on the given host.
+     * A factory for senders that use a {@code RaftClient} instead of calling a member directly. The client may run in
+     * the process on the given host.
      */
     public interface Factory<C, R> {
         ClientRequestSender<C, R> open(int host, Duration timeout, SplittableRandom random);
@@ -46,7 +46,7 @@ public abstract class ClientRequestSender<C, R> {
     }
 
     /**
-     * Returns the member or {@code RaftClient} through which this gateway sends requests. A caller that uses a
+     * Returns the member or {@code RaftClient} through which this object sends requests. A caller that uses a
      * {@code ClientSession} needs to know this, because a session is tied to the member or client that created it.
      */
     public abstract Proposer<C, R> proposer();
@@ -106,7 +106,7 @@ public abstract class ClientRequestSender<C, R> {
         private final boolean asksLeader;
 
         /**
-         * Creates a gateway to the member on {@code host}.
+         * Creates a sender that calls the member on {@code host}.
          *
          * @param asksLeader whether queries go to the leader's state machine instead of this member's
          */
@@ -159,16 +159,16 @@ public abstract class ClientRequestSender<C, R> {
     }
 
     /**
-     * A gateway that sends requests through a {@link RaftClient}, so queries are always linearizable,
-     * whatever consistency the caller asks for.
+     * Sends requests through a {@link RaftClient}, so queries are always linearizable, whatever consistency the caller
+     * asks for.
      */
     public static final class Remote<C, R> extends ClientRequestSender<C, R> {
         private final @Nullable RemoteClient<?> remote;
         private final RaftClient<C, R> client;
 
         /**
-         * Creates a gateway that uses a client opened by {@code remote}. The gateway tells {@code remote} how each call
-         * has ended.
+         * Creates a sender that uses a client opened by {@code remote}, and reports each call's outcome to
+         * {@code remote}.
          */
         public Remote(
                 CallDeadlineChecker calls,
@@ -181,7 +181,7 @@ public abstract class ClientRequestSender<C, R> {
             this.client = client;
         }
 
-        /** Creates a gateway that uses a client obtained from the {@code RaftHost} in {@code process}. */
+        /** Creates a sender that uses a client obtained from the {@code RaftHost} in {@code process}. */
         public Remote(
                 CallDeadlineChecker calls,
                 SimProcess process,

@@ -47,7 +47,8 @@ public final class HostedGroupTracker<C, R extends @Nullable Object> extends Raf
     private final Map<Integer, RaftNode> watched = new HashMap<>();
 
     /**
-     * The processes whose replica of this group has stopped at a failing command, and must be configured to skip it.
+     * The processes in which this group's replica has stopped because applying a command threw. They must be configured
+     * to skip that command.
      */
     private final Set<RaftHostProcess> needSkip = new HashSet<>();
 
@@ -278,7 +279,7 @@ public final class HostedGroupTracker<C, R extends @Nullable Object> extends Raf
         return !replicaCounts.equals(Set.of(0));
     }
 
-    /** Checks whether every running host in {@code some} knows the current addresses of all hosts in {@code some}. */
+    /** Checks whether each running host in the given list knows the current addresses of all hosts in the list. */
     public boolean knowEachOther(List<Integer> some) {
         List<String> addresses = some.stream().map(processes()::address).toList();
         return some.stream()

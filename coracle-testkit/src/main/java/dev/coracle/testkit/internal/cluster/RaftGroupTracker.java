@@ -128,7 +128,10 @@ public abstract class RaftGroupTracker<C, R extends @Nullable Object> {
         return "";
     }
 
-    /** Returns the ID that identifies this group in network frames, or 0 if this is not a hosted group. */
+    /**
+     * Returns the ID that identifies this group in network messages, or 0 if the group is not one of a multi-group
+     * host's application groups.
+     */
     public long groupId() {
         return 0;
     }
@@ -360,7 +363,10 @@ public abstract class RaftGroupTracker<C, R extends @Nullable Object> {
         return elections;
     }
 
-    /** Sets a callback that receives the remaining voters whenever a member is first seen to be no longer a voter. */
+    /**
+     * Sets a callback that runs when a voter's removal or demotion is first observed. The callback receives the
+     * remaining voters.
+     */
     public void setAtLostVote(Consumer<List<Long>> action) {
         atLostVote = action;
     }
@@ -371,8 +377,8 @@ public abstract class RaftGroupTracker<C, R extends @Nullable Object> {
     }
 
     /**
-     * Returns the IDs of all members that have ever been voters. A member is left out once any node has applied its
-     * removal or demotion.
+     * Returns the IDs of the members that became voters at some point, and whose removal or demotion no node has
+     * applied yet.
      */
     public List<Long> unremovedVoters() {
         return everVoted.stream().filter(id -> !lostVote.contains(id)).toList();

@@ -34,17 +34,13 @@ public final class SimulatedOperator {
     private final int firstHosts;
     private final List<HostRecord> hostRecords = new ArrayList<>();
 
-    /**
-     * For each request to remove or demote voters that has not been reported as successful, the time at which it was
-     * made.
-     */
+    /** The start times of the unconfirmed requests to remove or demote voters. */
     private final List<Duration> openReductions = new ArrayList<>();
 
     /** What the operator remembers about one host and the cluster member that runs there. */
     private static final class HostRecord {
         /**
-         * The addresses of other hosts that this member was given when it was last started in order to join an existing
-         * cluster.
+         * The contact addresses that this member was given the last time it was started to join an existing cluster.
          */
         List<String> given = List.of();
 
@@ -328,9 +324,9 @@ public final class SimulatedOperator {
     }
 
     /**
-     * Returns whether any running member that joined after bootstrapping was started without the current address of
-     * host {@code first}. If so, {@code first} must restart with the addresses of all hosts, or the two might never
-     * find each other.
+     * Returns whether some running member joined with a contact list that lacks the current address of host
+     * {@code first}. If so, {@code first} must restart with the addresses of all hosts, or the two might never find
+     * each other.
      */
     private boolean isUnknownToAJoiner(int first) {
         return cluster.id(first) != 0
@@ -341,8 +337,8 @@ public final class SimulatedOperator {
     }
 
     /**
-     * Restarts a random half of the hosts that are down, on average. Also asks the leader to remove from the cluster
-     * every member whose disk was lost.
+     * Restarts each stopped host with a probability of one half. Also asks the leader to remove from the cluster every
+     * member whose disk was lost.
      */
     public void restartSome(SplittableRandom random) {
         for (int host = 0; host < processes.hosts(); host++) {

@@ -33,7 +33,10 @@ public final class SimulatedStatefulSet {
     private final SplittableRandom random;
     private final int founders;
 
-    /** The id of the cluster on each volume that holds a member, by host, as of the latest check. */
+    /**
+     * Maps each host to the cluster ID that the latest check found on its volume. Hosts whose volumes hold no member
+     * are absent.
+     */
     private final Map<Integer, String> clusters = new HashMap<>();
 
     /**
@@ -42,7 +45,7 @@ public final class SimulatedStatefulSet {
      */
     private int victim = NOBODY;
 
-    /** Whether a request to remove the member of the pod {@code victim} has been sent, and may still take effect. */
+    /** Whether the removal of the member on pod {@code victim} has been requested, and may still take effect. */
     private boolean removing;
 
     private Runnable atNewMember = () -> {};

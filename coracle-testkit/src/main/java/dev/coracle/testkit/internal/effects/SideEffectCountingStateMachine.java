@@ -29,9 +29,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state machine that counts its effects, and checks each timer, message and idempotency key against those counts. The
- * counts are part of the replicated state, so the checks also work after a snapshot or restore. Each command returns
- * the number of commands applied so far.
+ * A state machine that counts the events, messages and timers that it produces, and checks each timer, message and
+ * idempotency key against those counts. The counts are part of the replicated state, so the checks also work after a
+ * snapshot or restore. Each command returns the number of commands applied so far.
  */
 public class SideEffectCountingStateMachine implements StateMachine<SideEffectCommand, Long> {
     public static final Topic<Emitted> TOPIC = Topic.of("counts", Emitted.CODEC);

@@ -39,8 +39,8 @@ public final class AddressReuseFaults {
 
     /**
      * How often the simulation checks an extra cluster's only member, and restarts that member if it has stopped. This
-     * is also a deadline: if the extra cluster duplicates the cluster under test, its member must stop within this time
-     * after the cluster under test has contacted it.
+     * is also a deadline: a member that has wrongly bootstrapped a duplicate of the cluster under test must stop within
+     * this time of being contacted by the original.
      */
     private static final Duration CHECK_INTERVAL = Duration.ofNanos(2 * SimulationTimeouts.ELECTION_NANOS);
 
@@ -183,8 +183,8 @@ public final class AddressReuseFaults {
             this.host = host;
             this.runs = runs;
             running++;
-            // Run the extra cluster as a multi-group host if the cluster under test uses such hosts and is of the same
-            // kind (store or application).
+            // Run the extra cluster on a multi-group host only if the cluster under test uses such hosts, and either
+            // both clusters are key-value stores or neither is.
             this.isHost = !cluster.hostedGroups().isEmpty() && runs.equals(kind);
         }
 

@@ -123,7 +123,8 @@ public final class AvailabilityCheck {
 
     private final class Trial {
         /**
-         * All hosts, in the order in which this trial picks hosts to repair. Hosts that should stay broken come last.
+         * All hosts, in the order in which this availability check repairs them. Hosts that should stay broken come
+         * last.
          */
         private final List<Integer> candidates = new ArrayList<>();
 

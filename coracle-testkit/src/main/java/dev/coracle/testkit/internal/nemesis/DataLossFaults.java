@@ -86,8 +86,8 @@ public final class DataLossFaults {
         if (random.nextBoolean()) {
             processes.kill(host);
         }
-        // The log that a host's groups share calls its snapshots "summaries". If the fault targets the root group of a
-        // stopped host, damage such a summary file instead of a snapshot file.
+        // A host's root group is a special case: if the host is stopped, damage a snapshot of the log that all its
+        // groups share. Such a snapshot is called a "summary".
         boolean summary = !cluster.hostedGroups().isEmpty() && group.equals(cluster) && !processes.isUp(host);
         Path directory = summary ? MemberFilePaths.SUMMARIES : MemberFilePaths.snapshots(group.directory(host));
         List<String> snapshots = new ArrayList<>(disk.durableNames(directory));

@@ -17,8 +17,8 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Injects the faults that target one Raft group. Some faults also send client requests. If the target is the root group
- * of a cluster of hosts, those requests go to another group.
+ * Injects the faults that target one Raft group. Some faults also send client requests. If the target is the hosts'
+ * root group (their internal metadata group), those requests go to another group.
  */
 public final class GroupFaults {
     /** The faults that apply only to multi-group hosts, not to standalone members. */
@@ -29,7 +29,10 @@ public final class GroupFaults {
     private final RaftGroupTracker<?, ?> group;
     private final SimulationEnvironment processes;
 
-    /** The group that receives the requests of {@link #clients}. It may differ from the faults' target. */
+    /**
+     * The group that receives the requests of {@link #clients}. It may differ from the group into which faults are
+     * injected.
+     */
     private final RaftGroupTracker<?, ?> served;
 
     private final ExtraRequestSender clients;

@@ -30,7 +30,7 @@ import java.util.function.BooleanSupplier;
  */
 public final class RandomFaultInjector {
 
-    /** The approximate time that a bundle (a batch of client requests) is in flight. */
+    /** The approximate time that a batch of client requests is in flight. */
     private static final long BUNDLE_NANOS = 2_000_000;
 
     private static final int MAX_MOVES = 2;

@@ -48,8 +48,8 @@ public interface AdminOperationListener {
     void beforeTrial();
 
     /**
-     * Called after the faulty release has been rolled back. {@code warned} names the groups that reported side effects
-     * (events, messages and timers) different from those recorded in their logs.
+     * Called after the faulty release has been rolled back. {@code warned} names the groups that warned of a mismatch:
+     * the events, messages or timers that they computed differed from those recorded in their logs.
      */
     void afterTrial(Set<String> warned);
 

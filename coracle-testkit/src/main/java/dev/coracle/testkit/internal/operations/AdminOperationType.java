@@ -40,7 +40,7 @@ public enum AdminOperationType {
         this.commands = String.join("\n", commands);
     }
 
-    /** Returns the subcommands of the {@code cluster} command whose API calls this operation makes. */
+    /** Returns the names of the {@code cluster} subcommands that this operation simulates. */
     public List<String> commands() {
         return commands.lines().toList();
     }

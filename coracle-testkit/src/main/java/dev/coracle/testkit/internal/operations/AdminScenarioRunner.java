@@ -63,7 +63,7 @@ public final class AdminScenarioRunner implements AutoCloseable {
         effects = new OutboxAdminOperations(fleet, groups, waiting, business);
     }
 
-    /** Bootstraps the cluster, creates the first tenant group, and starts the client load. */
+    /** Bootstraps the cluster, creates the first run-time (tenant) group, and starts the client load. */
     public void begin(SplittableRandom random) {
         fleet.found();
         groupOperations.create(random);

@@ -27,8 +27,8 @@ public interface ApplicationUnderTest {
     String type();
 
     /**
-     * Returns the shards of a declared shard set that the operator may delete and recreate, or an empty list. The shard
-     * set has the same name as its group type.
+     * Returns the names of the shards that the operator may delete and recreate, or an empty list. They form one shard
+     * set, which the hosts declare at startup and which is named after its group type.
      */
     default List<String> deletableShards() {
         return List.of();

@@ -23,7 +23,7 @@ final class ConditionPoller implements AutoCloseable {
     private final World.Worker timers;
 
     /**
-     * Creates an instance that waits by the site's clock.
+     * Creates a poller that measures time on the test machines' clock.
      *
      * @param findings supplies the violations found so far; any violation aborts all waiting, because the awaited
      *     condition may then never hold

@@ -77,8 +77,8 @@ record DeploymentOperations(
             waiting.call("resume-moves", () -> fleet.client().resumeMoves());
             waiting.untilNone("going back on machine " + machine, () -> {
                 warned.addAll(warningGroups());
-                // Repair the replicas that refuse to run after the rollback. They refuse because their group has had a
-                // leader that ran the faulty release, which has the same version number.
+                // Repair the replicas that refuse to run after the rollback. They refuse because an earlier leader of
+                // their group ran the faulty release, under the same version number as the correct release.
                 stoppedOn(machine).forEach(repairs::mend);
                 // Some replicas do not carry out their effects (events, messages and timers), because they started from
                 // a snapshot that the faulty release wrote. Replace those replicas.
@@ -147,9 +147,9 @@ record DeploymentOperations(
     }
 
     /**
-     * Checks that a faulty release has not changed the outcome of old commands on a machine. No ready replica there may
-     * report that its effects (events, messages and timers) differ from the log's digests for an entry that was
-     * committed before the deployment.
+     * Checks that a faulty release has not changed the outcome of old commands on a machine. The log records digests of
+     * the events, messages and timers that commands produce. No ready replica may report a digest mismatch for an entry
+     * that was committed before the deployment.
      *
      * @param past the commit index of each group before the faulty release was deployed
      */
@@ -167,9 +167,9 @@ record DeploymentOperations(
     }
 
     /**
-     * Checks whether a replica warns that its effects (events, messages and timers) differ from the log's digests at or
-     * before {@code index}. A mismatch at or before the replica's snapshot index is ignored, because a snapshot from
-     * the leader may have replaced the wrong state.
+     * Checks whether a replica warns that the events, messages and timers that it computed do not match their digests
+     * in the log, at or before {@code index}. A mismatch at or before the replica's snapshot index is ignored, because
+     * a snapshot from the leader may have replaced the wrong state.
      */
     private static boolean differsUpTo(RaftStatus replica, long index) {
         Matcher warning = LAST_DIFFERING.matcher(replica.warnings().toString());

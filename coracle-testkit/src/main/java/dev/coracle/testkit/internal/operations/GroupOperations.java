@@ -13,7 +13,7 @@ record GroupOperations(
         AdminOperationLocks groups,
         ConditionPoller waiting,
         ApplicationUnderTest business) {
-    /** Creates a tenant group. If all tenant names are in use, deletes a tenant first. */
+    /** Creates a group at run time (a tenant). If all tenant names are in use, deletes a tenant first. */
     boolean create(SplittableRandom random) {
         if (business.tenants().isEmpty()) {
             return false;
@@ -166,7 +166,8 @@ record GroupOperations(
     }
 
     private PlacementStatus placement() {
-        // Retry until the placement lists some groups, because a host that has just started briefly reports none.
+        // Retry until the replica placement report lists some groups, because a host that has just started briefly
+        // reports none.
         return waiting.insist(
                 "placement",
                 () -> Optional.of(waiting.get(fleet.client().placement()))

@@ -55,8 +55,8 @@ public interface TestClusterMachines {
     void setFaulty(boolean faulty);
 
     /**
-     * Sets whether the acknowledgments of messages delivered to a group are lost. Does nothing if this site cannot
-     * simulate such losses.
+     * Sets whether the acknowledgments of messages delivered to a group are lost. Does nothing if this environment
+     * cannot simulate such losses.
      */
     default void setReceiptsLost(long clusterId, boolean areLost) {}
 

@@ -22,8 +22,8 @@ import java.util.stream.IntStream;
 
 /**
  * A simulation run, for one seed, in which an operator performs the documented administrative operations while an
- * application is running. The operation numbers in a {@code FaultAndOperationFilter} refer to these administrative
- * operations here, not to client requests.
+ * application is running. In this run, a {@code FaultAndOperationFilter} selects administrative operations instead of
+ * client requests.
  */
 public final class AdminOperationsSimulation implements SeededSimulationRun {
     private static final int ROUNDS = 2;
@@ -62,8 +62,7 @@ public final class AdminOperationsSimulation implements SeededSimulationRun {
     @Override
     public SeedReport run() {
         List<AdminOperationType> kinds = new ArrayList<>(List.of(AdminOperationType.CREATE, AdminOperationType.BACKUP));
-        // Choose one operation type by the seed's remainder instead of randomly, so that a series of consecutive seeds
-        // covers every type.
+        // Choose one operation type as the seed modulo the number of types, so that consecutive seeds cover every type.
         kinds.add(AdminOperationType.values()[Math.floorMod(seed, AdminOperationType.values().length)]);
         for (int kind = 1; kind < KINDS; kind++) {
             kinds.add(AdminOperationType.values()[random.nextInt(AdminOperationType.values().length)]);

@@ -310,7 +310,7 @@ final class HostApiChecker {
             case 3 -> check(remotely("HostClient.balanceLeaders/0", client::balanceLeaders), this::checkMoved);
             case 4 -> check(remotely("HostClient.canStop/1", () -> client.canStop(host.id())), this::checkAnswer);
             case 5 -> {
-                // Pick a host that has lost its data. If there is none, the ID is 0, which matches no host.
+                // Remove a host that has lost its data. If there is none, the ID is 0, which matches no host.
                 long lost = operator.lostId();
                 check(remotely("HostClient.removeLost/1", () -> client.removeLost(lost)), nothing -> {});
             }

@@ -51,14 +51,14 @@ final class LowCapacityCluster implements AutoCloseable {
     private static final long DISK_RESERVE_BYTES = 192 << 20;
 
     /**
-     * How many KiB replicas may exceed a host's heap capacity by. This allows for data loaded between two heap
-     * measurements.
+     * The tolerance, in KiB, of the check that a host's replicas fit its heap. It allows for data loaded between two
+     * heap measurements.
      */
     private static final int HEAP_SLACK = 32;
 
     /**
-     * How many KiB a replica may exceed a host's disk capacity by. This allows for space freed between two resizings of
-     * the disk.
+     * The tolerance, in KiB, of the check that a replica fits its host's disk. It allows for space freed between two
+     * adjustments of the simulated disk's capacity.
      */
     private static final int DISK_SLACK = 128;
 

@@ -81,7 +81,7 @@ public final class MultiGroupSimulation<C, R extends @Nullable Object, S extends
     private final GroupWorkload.Shared shared;
 
     /**
-     * Whether the groups use the default snapshot settings, and ignore {@code snapshotEntries} and
+     * Whether the groups use the default snapshot settings instead of {@code snapshotEntries} and
      * {@code catchUpEntries}.
      */
     private final boolean usesDefaults;

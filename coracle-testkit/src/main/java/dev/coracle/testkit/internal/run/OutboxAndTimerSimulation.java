@@ -47,10 +47,7 @@ public final class OutboxAndTimerSimulation implements SeededSimulationRun {
     private static final long MEAN_PAUSE_NANOS = 25_000_000;
     private static final long MAX_SKEW_MILLIS = 2_000;
 
-    /**
-     * A small limit on the size of pending side effects (events, messages and timers), which holds about twenty of
-     * them.
-     */
+    /** A small limit on the total size of pending events, messages and timers. About twenty of them fit. */
     private static final long TIGHT_BYTES = 3_000;
 
     private static final int FLOOD_MESSAGES = 40;
@@ -80,7 +77,7 @@ public final class OutboxAndTimerSimulation implements SeededSimulationRun {
     private Set<String> callsDuringFaults = Set.of();
     private int operations;
 
-    /** The trial that moves replicas, or null if every group runs on all hosts. */
+    /** The scenario that moves replicas, or null if every group runs on all hosts. */
     private final ReplicaPlacementScenario.@Nullable Run moves;
 
     public OutboxAndTimerSimulation(long seed, Options options) {

@@ -35,9 +35,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class PoisonRequestScenario<C, R extends @Nullable Object> {
     /**
-     * The timeout of a request that makes any member hang that runs it. A correct client does not retry such a request
-     * on other members. The timeout gives a faulty client time to try three members, so that the test detects the
-     * retries.
+     * The timeout of the poison request, which hangs whichever member runs it. A correct client does not retry such a
+     * request on other members. The timeout gives a faulty client time to try three members, so that the test detects
+     * the retries.
      */
     static final Duration TIMEOUT = Duration.ofMillis(2_500);
 

@@ -48,8 +48,8 @@ final class ReplicaPlacementScenario {
     private static final Duration STILL_TIME = Duration.ofNanos(6 * SimulationTimeouts.ELECTION_NANOS);
 
     /**
-     * The number of times that the placement of a healthy cluster may be found unsettled before a violation is
-     * reported. Each check first waits for {@link #STILL_TIME}.
+     * How many times to check whether the replicas of a healthy cluster have stopped moving and are correctly placed,
+     * before reporting a violation. Each check first waits for {@link #STILL_TIME}.
      */
     private static final int MAX_LOOKS = 8;
 
@@ -75,8 +75,8 @@ final class ReplicaPlacementScenario {
     private final @Nullable TenantCommandChecker ledger;
 
     /**
-     * The replication factor that starting hosts configure for each declared group or shard set. 0 means a replica on
-     * every host.
+     * The replication factor of each declared group or shard set, by name. A host reads these values when it starts. 0
+     * means a replica on every host.
      */
     private final Map<String, Integer> replicaCounts = new TreeMap<>();
 

@@ -64,8 +64,8 @@ final class RequestSenderFactory {
     }
 
     /**
-     * Returns the clients with which a {@code PoisonRequestScenario} test sends its requests to a group. Its requests to
-     * verify the replicas' state go through a replica instead.
+     * Returns the clients with which a {@code PoisonRequestScenario} test sends its requests to a group. Requests to
+     * compare the replicas' states bypass the clients, and go through a replica.
      */
     <C, R extends @Nullable Object> PoisonRequestScenario.Senders<C, R> harmfulSenders(
             HostedGroupTracker<?, ?> group, SplittableRandom random) {

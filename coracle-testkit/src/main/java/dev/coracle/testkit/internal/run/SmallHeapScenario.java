@@ -68,8 +68,8 @@ final class SmallHeapScenario {
     private long usedBytes;
 
     /**
-     * The limit that this class checks the size of the stored data against. Leaders may use different size limits over
-     * time. This is the highest limit under which a leader may have accepted a command that is still pending.
+     * The size that the stored data must not exceed in this test. Leaders may use different size limits over time. This
+     * is the highest limit under which a leader may have accepted a command that is still pending.
      */
     private long limitBytes;
 
@@ -95,8 +95,8 @@ final class SmallHeapScenario {
     private boolean newLeader;
 
     /**
-     * Makes the members of {@code stores} start with small heaps, and begins to track how many bytes of
-     * data each leader allows the store because of those heaps.
+     * Makes the members of {@code stores} start with small heaps, and begins to track the store size limit that each
+     * leader derives from those heaps.
      *
      * @param writeNothing sends an empty write through the member on the given host, and runs the given callback if the
      *     write succeeds
@@ -272,8 +272,8 @@ final class SmallHeapScenario {
                 .mapToLong(host -> heaps.getOrDefault(host, Heap.UNKNOWN).maxBytes())
                 .min()
                 .orElse(0);
-        // With such small heaps, the store may use a quarter of the heap. Its history of changes takes 1/32 of the heap
-        // out of that.
+        // With such small heaps, the store may use a quarter of the heap. Subtract the 1/32 of the heap that is
+        // reserved for the store's change history.
         return smallest / 4 - smallest / 32;
     }
 

@@ -98,7 +98,7 @@ public final class StatefulSetSimulation implements SeededSimulationRun {
     @Override
     public SeedReport run() {
         faults.begin();
-        // Choose the write before which two pods are added. A value of WRITES or more means never.
+        // Choose when to add two pods: just before the write with this number. A value of WRITES or more means never.
         int growsAt = random.nextBoolean() ? random.nextInt(2 * WRITES) : 0;
         for (int number = 0; number < WRITES; number++) {
             if (number == growsAt) {

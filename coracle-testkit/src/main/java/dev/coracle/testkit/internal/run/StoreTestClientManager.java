@@ -14,9 +14,9 @@ import java.util.List;
 import java.util.OptionalInt;
 
 /**
- * Manages the client processes that use the store during a test scenario (a trial), and the tasks that those clients
- * run. The clients have a very long request timeout. A request that hangs therefore fails the trial, instead of being
- * hidden by a timeout and a retry.
+ * Manages the client processes that use the store during a test scenario, and the tasks that those clients run. The
+ * clients have a very long request timeout. A request that hangs therefore fails the scenario, instead of being hidden
+ * by a timeout and a retry.
  */
 final class StoreTestClientManager {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);

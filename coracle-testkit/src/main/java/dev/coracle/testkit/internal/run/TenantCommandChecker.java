@@ -22,8 +22,8 @@ final class TenantCommandChecker {
     private final ViolationSink violations;
 
     /**
-     * For each group incarnation, the first of its replicas that started, by cluster ID. The map is ordered by start
-     * time.
+     * The first replica that started under each cluster ID, in order of start time. A group gets a new cluster ID
+     * whenever it is created, restored or recovered.
      */
     private final Map<Long, World.Replica> lives = new LinkedHashMap<>();
 

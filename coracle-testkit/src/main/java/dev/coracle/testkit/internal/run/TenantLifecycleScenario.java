@@ -41,8 +41,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Creates, uses, deletes, repairs, recovers and restores {@link TenantStateMachine} groups during the faults of a
- * {@link ReplicaPlacementScenario}. Afterward it reads and deletes all of them, so that the placement trial can check that
- * nothing is left behind.
+ * {@link ReplicaPlacementScenario}. Afterward it reads and deletes all of them, so that the placement scenario can
+ * check that nothing is left behind.
  */
 final class TenantLifecycleScenario {
     /**
@@ -51,7 +51,7 @@ final class TenantLifecycleScenario {
      */
     private static final List<String> REUSED = List.copyOf(TenantStateMachine.TYPES.keySet());
 
-    /** The name of the group that sends the messages and that is backed up. */
+    /** The name of the group that sends messages to the other groups. The backup test also uses this group. */
     private static final String HUB = "hub";
 
     private static final String COPY = "copy";

@@ -149,8 +149,8 @@ final class KeyOperations {
     }
 
     /**
-     * Checks that {@code Store.capacity()} gives this user a plausible answer. The answer must be empty if, and only
-     * if, the user is a remote client.
+     * Checks that {@code Store.capacity()} gives this simulated client a plausible answer. The answer must be empty if,
+     * and only if, the client is remote.
      */
     private void checkCapacity(SimulatedClientThread user) {
         Optional<StoreCapacity> capacity = user.local("Store.capacity/0", user.store.capacity());

@@ -86,7 +86,7 @@ final class LockOperations {
         return all;
     }
 
-    // ---- acquiring holds
+    // ---- acquiring locks
 
     private void acquire(SimulatedClientThread user, SplittableRandom random) throws InterruptedException {
         String name = anyLock(random);
@@ -154,8 +154,8 @@ final class LockOperations {
     }
 
     /**
-     * Makes the user's process hold a private lock forever, so that the process keeps renewing its lease. All lock keys
-     * of a process share one lease. Without the renewals, a lock key left behind by a bug could expire unnoticed.
+     * Makes the client's process hold a private lock forever, so that the process keeps renewing its lease. All lock
+     * keys of a process share one lease. Without the renewals, a lock key left behind by a bug could expire unnoticed.
      */
     private void keep(SimulatedClientThread user, SplittableRandom random) throws InterruptedException {
         MutualExclusionChecker.AcquiredHold old = kept.get(user.process);
@@ -267,7 +267,7 @@ final class LockOperations {
         return held;
     }
 
-    // ---- using and releasing holds
+    // ---- using and releasing locks
 
     private void use(
             SimulatedClientThread user,
@@ -364,7 +364,7 @@ final class LockOperations {
         return rules.breaksLeases() || user.generation.isOver;
     }
 
-    // ---- operations on other users' holds
+    // ---- operations on other clients' locks
 
     private void askLeader(SimulatedClientThread user, SplittableRandom random) throws InterruptedException {
         StoreRevisionLog journal = user.journal;

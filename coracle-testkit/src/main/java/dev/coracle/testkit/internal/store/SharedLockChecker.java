@@ -14,7 +14,7 @@ final class SharedLockChecker {
     /** The highest fencing token granted so far, for each read-write lock or semaphore. */
     private final Map<String, Long> highest = new HashMap<>();
 
-    /** For each read-write lock, the highest token of all writers so far. */
+    /** For each read-write lock, the highest fencing token of all writers so far. */
     private final Map<String, Long> highestOfWriters = new HashMap<>();
 
     SharedLockChecker(SimulatedClientContext context, MutualExclusionChecker holds) {

@@ -26,8 +26,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Performs random client operations on a read-write lock and a semaphore. It also makes several concurrent asynchronous
- * requests for these, a lock and an election, and cancels some of the futures at random times.
+ * Performs random client operations on a read-write lock and a semaphore. It also tests cancellation, by starting
+ * several asynchronous acquisitions and canceling some at random times. That test covers an ordinary lock and an
+ * election as well.
  */
 final class SharedLockOperations {
     private static final String LOCK = "futures";

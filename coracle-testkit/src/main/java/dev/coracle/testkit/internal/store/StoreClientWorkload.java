@@ -93,7 +93,7 @@ public final class StoreClientWorkload {
         return generations.get(generations.size() - 1);
     }
 
-    // ---- the users' threads
+    // ---- the application threads
 
     /**
      * Adds a process that has opened its store. Its threads start at once, or at the next {@link #resume} if the

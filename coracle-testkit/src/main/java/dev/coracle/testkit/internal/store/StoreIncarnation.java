@@ -5,19 +5,19 @@ import dev.coracle.testkit.history.Counter;
 import dev.coracle.testkit.history.History;
 
 /**
- * One period in the life of a simulated store. A generation begins when a cluster starts, and ends when that cluster is
+ * One period in the life of a simulated store. The period begins when a cluster starts, and ends when that cluster is
  * replaced by one restored from an older state. A restore loses writes, so clients use a new map and a new counter in
- * each generation. They use the same locks in all generations.
+ * each period. They use the same locks in all periods.
  */
 final class StoreIncarnation {
     final History<Counter.Input, Long> counterHistory = new History<>();
 
-    /** During this generation, clients use one map and one counter in the store. Both have this name. */
+    /** The name of both the map and the counter that clients use until the store is next restored. */
     final String name;
 
     /**
-     * Whether this generation's cluster has been replaced by one restored from an older state. A client call that began
-     * before the replacement may still get its answer from the restored cluster.
+     * Whether this cluster has been replaced by one restored from an older state. A client call that began before the
+     * replacement may still get its answer from the restored cluster.
      */
     boolean isOver;
 

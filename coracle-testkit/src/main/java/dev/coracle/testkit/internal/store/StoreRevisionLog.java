@@ -20,8 +20,8 @@ import java.util.stream.IntStream;
 /**
  * Records every revision of the key-value store, so that the results of reads and watches can be checked. A revision is
  * appended as soon as any member has applied it, and is never removed. If the cluster is restored to an older state,
- * the restored cluster's revisions are appended to the same journal. Revision numbers can therefore repeat, so the
- * methods identify a revision by its <em>position</em>: its index in the journal.
+ * the restored cluster's revisions are appended to the same log. Revision numbers can therefore repeat, so the methods
+ * identify a revision by its <em>position</em>: its index in this log.
  */
 final class StoreRevisionLog {
     /**
@@ -43,8 +43,8 @@ final class StoreRevisionLog {
     private int clusterStart;
 
     /**
-     * Appends the revisions that a member has applied and that this journal still lacks. {@code state} is that member's
-     * copy of the store. Calls {@code onEvent} for each key change in the appended revisions.
+     * Appends the revisions that a member has applied and that this revision log still lacks. {@code state} is that
+     * member's copy of the store. Calls {@code onEvent} for each key change in the appended revisions.
      */
     void extend(StoreState state, Consumer<Event> onEvent) {
         if (clusters.add(state.clusterId())) {
@@ -68,16 +68,16 @@ final class StoreRevisionLog {
     }
 
     /**
-     * Returns the index of the journal entry that lies {@code back} entries before the newest one. The result is never
-     * earlier than the first entry after the most recent restore of the cluster.
+     * Returns the position in this revision log that is {@code back} entries before the newest one, but not before the
+     * cluster's most recent restore.
      */
     int recent(int back) {
         return Math.max(clusterStart, newest() - back);
     }
 
     /**
-     * Returns the index of this journal's newest entry. The store revision in that entry is committed, so a read that
-     * begins now must not see an earlier revision.
+     * Returns the index of this revision log's newest entry. The store revision in that entry is committed, so a read
+     * that begins now must not see an earlier revision.
      */
     int newest() {
         return entries.size() - 1;
@@ -93,7 +93,7 @@ final class StoreRevisionLog {
 
     /**
      * Finds the revisions at which the store's content met {@code condition}, and returns their indexes in this
-     * journal. The search begins at index {@code from}.
+     * revision log. The search begins at index {@code from}.
      */
     IntStream where(int from, Predicate<Keyspace> condition) {
         return IntStream.rangeClosed(from, newest()).filter(position -> condition.test(at(position).keys));
@@ -101,8 +101,8 @@ final class StoreRevisionLog {
 
     /**
      * Finds the next revision that matters to a client that watches the key range {@code span}. Such a revision either
-     * changes a key in that range, or is the first revision of a restored cluster. The search begins at journal index
-     * {@code after + 1}. Returns the journal index of the revision found, or -1 if there is none.
+     * changes a key in that range, or is the first revision of a restored cluster. The search begins at index
+     * {@code after + 1} of this revision log. Returns the index of the revision found, or -1 if there is none.
      */
     int nextChange(int after, Span span) {
         return IntStream.rangeClosed(after + 1, newest())
@@ -114,7 +114,7 @@ final class StoreRevisionLog {
 
     /**
      * Returns the events that a watch of the key range {@code span} should report for one revision. {@code position} is
-     * the index of that revision in this journal.
+     * the index of that revision in this revision log.
      */
     List<Event> eventsAt(int position, Span span) {
         return at(position).events.stream()

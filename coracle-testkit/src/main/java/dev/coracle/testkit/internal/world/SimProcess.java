@@ -48,8 +48,8 @@ public final class SimProcess {
     private static final int WORKER_BOUND = 2_000;
 
     /**
-     * How many times longer a node's other threads sleep when idle, compared with the thread of its main Raft loop.
-     * Only the Raft loop must wake on a timer, to count ticks. The other threads are woken when work arrives.
+     * The factor by which a node's background threads sleep longer than its Raft loop when idle. Only the Raft loop
+     * must wake on a timer, to count ticks. The other threads are woken when work arrives.
      */
     private static final int IDLE_FACTOR = 20;
 
@@ -68,7 +68,7 @@ public final class SimProcess {
     private long usableHeapBytes;
     private @Nullable LongSupplier liveHeapBytes;
 
-    /** Whether the garbage has been collected since the heap's usage was last read. */
+    /** Whether a simulated garbage collection has run since the heap's usage was last read. */
     private boolean collected;
 
     private boolean ended;
@@ -178,7 +178,10 @@ public final class SimProcess {
         hostObserver = observer;
     }
 
-    /** Starts a simulated thread for an agent of a host's thread pools. Returns an action that stops the thread. */
+    /**
+     * Starts a simulated thread that runs one of a host's background tasks (an agent). Returns an action that stops the
+     * thread.
+     */
     Runnable startAgent(Agent agent, String group, Clock clock, long restNanos, Consumer<Throwable> onError) {
         AgentTurns turns = new AgentTurns(agent, group, clock, restNanos, onError);
         turns.keepsTimer = true;
@@ -391,8 +394,8 @@ public final class SimProcess {
         private boolean stopped;
 
         /**
-         * Whether the agent's idle timer is left scheduled when the agent runs, instead of being scheduled anew after
-         * each run. This saves one simulation event per run for the busy agents of a multi-group host.
+         * Whether this background task keeps its pending idle timer when it runs, instead of scheduling a new one. That
+         * saves one simulation event per run, which matters for the busy tasks of a multi-group host.
          */
         private boolean keepsTimer;
 

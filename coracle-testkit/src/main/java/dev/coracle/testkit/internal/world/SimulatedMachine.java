@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * A simulated machine. It has an address, a clock, a disk that outlives its processes, and at most one running process.
  */
 public final class SimulatedMachine {
-    /** The true time when a simulation begins. */
+    /** The wall-clock time at which every simulation begins, as an accurate clock would show it. */
     private static final Instant EPOCH = Instant.parse("2030-01-01T00:00:00Z");
 
     private static final long DISK_NANOS = 100_000;

@@ -58,7 +58,7 @@ public final class SimulatedNetwork {
     private static final class Link {
         private final String to;
 
-        /** The most recent frames on this link, which are kept so that they can be replayed. */
+        /** The most recent message batches (frames) on this link, kept so that they can be replayed. */
         private final ArrayDeque<SimulatedNetworkEndpoint.Frame> sent = new ArrayDeque<>();
 
         private boolean cut;
@@ -90,7 +90,10 @@ public final class SimulatedNetwork {
     /** Stale DNS entries: maps each name to the wrong address that it currently resolves to. */
     private final Map<String, String> staleNames = new HashMap<>();
 
-    /** The addresses that other clusters have taken over. They are never the source or target of a stale name. */
+    /**
+     * The addresses that other clusters have taken over. Simulated stale DNS entries never redirect from or to these
+     * addresses.
+     */
     private final Set<String> takenOver = new HashSet<>();
 
     private final SimulatedRemoteCalls calls;
@@ -279,7 +282,7 @@ public final class SimulatedNetwork {
         return trace;
     }
 
-    /** Returns the number of frames that were lost for any reason. */
+    /** Returns the number of message batches (frames) that were lost for any reason. */
     public long lost() {
         return lostFrames;
     }

@@ -40,7 +40,7 @@ final class SimulatedNetworkEndpoint {
      */
     private static final long RETRY_NANOS = 2 * SimulationTimeouts.ELECTION_NANOS;
 
-    /** The bit mask that extracts the host ID from a hosted member's ID. */
+    /** The bit mask that extracts the host ID from the member ID of a replica on a multi-group host. */
     static final long HOST_BITS = 0xffff_ffffL;
 
     /** The group ID that a host sends in its handshake, which stands for all its groups. */
@@ -50,8 +50,8 @@ final class SimulatedNetworkEndpoint {
     private static final Codec<Message> CODEC = Dialect.NATIVE.codec().messages();
 
     /**
-     * The encoded messages that one flush sends to the peer {@code to}, by group. A host's frames also carry
-     * {@link Note}s.
+     * A batch of encoded Raft messages for the peer {@code to}, organized by Raft group. On a multi-group host, the
+     * batch also carries {@link Note}s, the extra data attached to heartbeats.
      */
     record Frame(SimulatedNetworkEndpoint from, long to, Map<Long, List<byte[]>> batches, List<Note> notes) {}
 
@@ -70,7 +70,7 @@ final class SimulatedNetworkEndpoint {
     private final Set<Long> removed = new HashSet<>();
     private final Map<Long, RefusalCode> refusedBy = new HashMap<>();
 
-    /** For each peer id, whether this endpoint last told its own member that the peer is connected. */
+    /** The connection status that this endpoint last reported to the local member, by peer ID. */
     private final Map<Long, Boolean> connected = new HashMap<>();
 
     private String advertised = "";

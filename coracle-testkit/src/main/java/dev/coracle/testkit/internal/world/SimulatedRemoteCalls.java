@@ -71,7 +71,8 @@ final class SimulatedRemoteCalls {
     }
 
     /**
-     * Breaks the calls and connections for which {@code which} accepts the caller's address and the member's address.
+     * Breaks the calls and connections that match the predicate, which receives the caller's address and the member's
+     * address.
      */
     void breakAll(BiPredicate<String, String> which) {
         for (Open call : List.copyOf(open)) {
@@ -94,8 +95,8 @@ final class SimulatedRemoteCalls {
      */
     static @Nullable String otherCluster(Port port, CallRequest request) {
         if (request.clusterId() != 0 && request.clusterId() != port.binding().clusterId()) {
-            // The cluster ID is not the port's own, but may belong to a group that runs on this host. If so, accept the
-            // request without checking the cluster kind, because a matching ID implies the right kind.
+            // The request's cluster ID is not the host's own, but may be that of a group on this host. If so, skip the
+            // check of the cluster's kind (store or application), because a matching ID implies the right kind.
             return port.handlers().apply(request.clusterId()) == null ? "another cluster" : null;
         }
         Verdict ofKind = port.binding().admission().admitKind(request.clusterKind());

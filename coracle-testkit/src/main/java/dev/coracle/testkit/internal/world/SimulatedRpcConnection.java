@@ -17,9 +17,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A simulated connection that carries bundles (batches of requests). Both ends run the real transport code. Like TCP,
- * it delivers the frames of each direction in order, and drops all frames after a lost one. It can therefore break
- * between two bundles, or between the partial replies to one bundle.
+ * A simulated connection that carries batches of requests. Both ends run the real transport code. Like TCP, it delivers
+ * the frames of each direction in order, and drops all frames after a lost one. It can therefore break between two
+ * batches, or between the partial replies to one batch.
  */
 final class SimulatedRpcConnection implements OutgoingCalls.Link {
     /**

@@ -45,7 +45,7 @@ public final class SnapshotReceiverLimits {
 
     private final EventQueue events;
 
-    /** The ID of the group whose snapshots are subject to the disk space limit and the planned kill. */
+    /** The ID of the group whose incoming snapshots are affected by {@code limitRoom} and {@code killAtNextStored}. */
     private long group;
 
     private Supplier<Path> directory = () -> MemberFilePaths.DIRECTORY;
