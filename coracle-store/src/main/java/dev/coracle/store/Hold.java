@@ -22,8 +22,8 @@ public interface Hold extends AutoCloseable {
     long token();
 
     /**
-     * Returns true if this hold has been neither closed nor lost, judging by the local clock. Once false, the result
-     * stays false. This method sends no request.
+     * Returns true if this lock, permit or leadership has been neither closed nor lost, judging by the local clock.
+     * Once false, the result stays false. This method sends no request.
      */
     boolean isValid();
 
@@ -41,8 +41,8 @@ public interface Hold extends AutoCloseable {
     Compare guard();
 
     /**
-     * Releases this hold. Blocks for up to the request timeout, and then keeps retrying in the background. Later calls
-     * have no effect.
+     * Releases this lock, permit or leadership. Blocks for up to the request timeout, and then keeps retrying in the
+     * background. Later calls have no effect.
      *
      * @throws HoldLostException if the hold had already been lost, even if that is discovered only during the release
      */

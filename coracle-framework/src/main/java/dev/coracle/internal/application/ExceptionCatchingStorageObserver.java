@@ -14,7 +14,7 @@ public final class ExceptionCatchingStorageObserver implements StorageObserver {
      */
     private final AtomicBoolean logged;
 
-    /** Whether this observer belongs to a host's root group, in which each peer is a host. */
+    /** Whether this observer belongs to the root group, the Raft group whose members are the cluster's hosts. */
     private final boolean ofRootGroup;
 
     /** The name of the hosted group that this observer belongs to, or empty. */
@@ -33,8 +33,8 @@ public final class ExceptionCatchingStorageObserver implements StorageObserver {
     }
 
     /**
-     * Returns a variant of this observer for a host's root group, which also reports unresponsive peers as unresponsive
-     * hosts.
+     * Returns a variant of this observer for the root group, the Raft group whose members are the cluster's hosts. The
+     * variant also reports each unresponsive peer as an unresponsive host.
      */
     public ExceptionCatchingStorageObserver forRootGroup() {
         return new ExceptionCatchingStorageObserver(target, logged, true, "");

@@ -151,8 +151,8 @@ final class InitialStateMachineSnapshot {
             pinned.writeTo(bytes);
             state = bytes.toByteArray();
         } catch (Exception | Error e) {
-            // Log only at debug level: the application did not ask for this snapshot, and most never reuse a state
-            // machine.
+            // Log only at debug level: the application did not ask for this snapshot, and most applications never reuse
+            // a state machine.
             LOG.debug("state machine: its initial state could not be saved", e);
         } finally {
             Thread.interrupted();

@@ -65,9 +65,9 @@ final class BackupPartTracker implements AutoCloseable {
     private final Map<Source, Integer> failures = new HashMap<>();
 
     /**
-     * The errors from replicas that have not been checked against the catalogue (the cluster's list of groups) yet. An
-     * error is harmless if the catalogue shows that the replica was moved, replaced or deleted. Any other error fails
-     * the backup.
+     * The errors that replicas have returned, kept until they are checked against the catalogue (the cluster's list of
+     * groups). An error is harmless if the catalogue shows that the replica was moved, replaced or deleted. Any other
+     * error fails the backup.
      */
     private final Map<Source, IOException> unexplained = new LinkedHashMap<>();
 
@@ -203,8 +203,8 @@ final class BackupPartTracker implements AutoCloseable {
     }
 
     /**
-     * Returns the groups and shard sets with which a group exchanges messages, or null if the group's host is too old
-     * to report them.
+     * Returns the groups and shard sets with which a group exchanges messages, or null if the group's host runs an
+     * older release that does not report them.
      */
     @Nullable
     List<String> partnersOf(String group) throws IOException {

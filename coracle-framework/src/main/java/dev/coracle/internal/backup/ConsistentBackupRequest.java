@@ -54,7 +54,7 @@ public record ConsistentBackupRequest(Step step, long backup, String group, long
         HOLD,
         RESUME,
         /**
-         * Waits until a group's outboxes hold no more messages for deleted groups. The response says whether the group
+         * Waits until a group has no more undelivered messages to deleted groups. The response says whether the group
          * has ever used effects (events, messages or timers). It also contains the number of the group's latest
          * barrier, which is a point in the log at which a backup ends.
          */

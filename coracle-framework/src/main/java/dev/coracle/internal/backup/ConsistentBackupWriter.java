@@ -50,9 +50,9 @@ public final class ConsistentBackupWriter {
     private static final int MAX_PAUSES_IF_CHANGED = 11;
 
     /**
-     * The step by which each deleted group raises the minimum barrier number. A barrier number identifies the point at
-     * which a backup ends in every group's log, and a new backup needs a higher number than earlier backups. The
-     * minimum ensures this after a deletion, even if a host cannot report the numbers already used.
+     * The minimum backup number is raised by this amount for each group that has been deleted. A new backup needs a
+     * higher number than all earlier backups. The minimum ensures this after a deletion, even if a host cannot report
+     * the numbers already used.
      */
     private static final long MARKS_PER_DELETION = 1 << 20;
 
@@ -141,9 +141,9 @@ public final class ConsistentBackupWriter {
                 if (maybeOpen(missing) && (selection.isSingle() || maybeMark())) {
                     return head;
                 }
-                // Groups that keep being created or deleted could prevent the backup from finishing. So ask the hosts
-                // to delay such changes once only a few groups lack a snapshot, or once a round has failed to halve the
-                // number of groups that lack one.
+                // If groups keep being created or deleted, the backup might never finish. So ask the hosts to delay
+                // such changes in two cases: only a few groups still need a snapshot, or the last round failed to halve
+                // the number of those groups.
                 holding |= missing.size() <= SNAPSHOTS_AT_ONCE || missing.size() > lastMissing / 2;
                 lastMissing = missing.size();
                 renewHold();

@@ -14,8 +14,8 @@ import java.util.Arrays;
  */
 public record GroupCatalogueResponse(GroupCatalogueState catalogue, boolean needsCut) {
     /**
-     * The byte that precedes the cluster's catalogue of groups if {@code needsCut} is true. It cannot be confused with
-     * a catalogue's version byte.
+     * The first byte of the encoded response if the backup must be coordinated across groups ({@code needsCut}).
+     * Otherwise the response starts with the catalogue's version byte, which never has this value.
      */
     private static final byte NEEDS_CUT = (byte) 0x80;
 

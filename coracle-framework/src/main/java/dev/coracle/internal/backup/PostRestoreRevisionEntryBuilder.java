@@ -78,8 +78,8 @@ public final class PostRestoreRevisionEntryBuilder {
     }
 
     /**
-     * Returns a new builder if the group is a key-value store and {@code revisions} is {@code SMALL}. Returns null
-     * otherwise.
+     * Returns a new builder if the group is a key-value store and the restore should keep the store's revision numbers
+     * small ({@code SMALL}). Returns null otherwise.
      */
     public static @Nullable PostRestoreRevisionEntryBuilder ifWanted(
             StoreRevisions revisions, ImmutableGroupProperties traits) {
@@ -89,8 +89,8 @@ public final class PostRestoreRevisionEntryBuilder {
     }
 
     /**
-     * Throws if {@code revisions} is {@code SMALL} but no group is a key-value store, since that option applies only to
-     * stores.
+     * Throws if the restore should keep revision numbers small ({@code SMALL}) but no group is a key-value store. Only
+     * stores have revisions.
      */
     public static void requireStore(StoreRevisions revisions, Collection<GroupDeclaration> groups)
             throws StartException {

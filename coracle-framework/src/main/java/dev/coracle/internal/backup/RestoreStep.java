@@ -29,11 +29,11 @@ public enum RestoreStep {
     /** Ends the upload of a log, and makes the log durable. */
     END_LOG,
     /**
-     * Asks a host to keep the uploaded logs with the given keys for longer. Fails if the host has already discarded one
-     * of them.
+     * Asks a host to postpone the expiry of the given uploaded logs. Fails if the host has already discarded one of
+     * them.
      */
     RENEW,
-    /** Discards the uploaded logs with the given keys. */
+    /** Discards the uploaded logs that the request identifies. */
     ABORT,
     COMMIT,
     /**

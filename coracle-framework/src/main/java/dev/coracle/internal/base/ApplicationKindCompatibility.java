@@ -8,8 +8,8 @@ import dev.coracle.node.text.Phrase;
  */
 public final class ApplicationKindCompatibility {
     /**
-     * The value for an unspecified cluster kind, which matches every other kind. Older versions and operator tools send
-     * this value.
+     * The value for an unspecified cluster kind (the kind of application that a cluster runs). It matches every other
+     * kind. Older versions and operator tools send this value.
      */
     public static final String NONE = "";
 
@@ -46,7 +46,7 @@ public final class ApplicationKindCompatibility {
         return general.isEmpty() || (general.equals(APPLICATION) && specific.startsWith(NAMED));
     }
 
-    /** Returns the more specific of two matching kinds. */
+    /** Returns the more specific of two matching kinds of application. */
     public static String moreSpecific(String one, String other) {
         return includes(one, other) ? other : one;
     }

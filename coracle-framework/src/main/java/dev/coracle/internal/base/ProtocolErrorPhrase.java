@@ -38,15 +38,15 @@ public enum ProtocolErrorPhrase {
     FORMER_HOST_NEEDED("without it these groups would lose their majority"),
 
     /**
-     * A leader of release 86047c16 has refused a member, because it believes that the member's state machine differs
-     * from its own in being on disk or on the heap. The leader may be wrong, because that release assumes that all
-     * members above format level 3 have on-disk state machines.
+     * The leader has refused a member because it believes that one of the two keeps its state machine on disk and the
+     * other on the heap. Sent by the older release 86047c16, which may be wrong: it assumes an on-disk state machine
+     * for every member whose data format version is above 3.
      */
     MACHINE_ON_HEAP("has its state machine on the heap"),
 
     MACHINE_ON_DISK("(a DiskStateMachine)"),
 
-    /** The receiver's cluster is of a different kind than the caller expects. */
+    /** The receiver's cluster runs a different kind of application than the caller expects. */
     OTHER_KIND("the cluster at this address runs %s"),
 
     /**

@@ -100,9 +100,9 @@ public final class GroupCatalogue implements StateMachine<GroupCatalogueCommand,
     }
 
     /**
-     * Returns whether a planned placement change is still valid. The group's row must be unchanged, and new replicas
-     * must be placed only on hosts that vote in the root group. The second rule ensures that a host that is being
-     * removed never gets another replica.
+     * Returns whether a planned placement change is still valid. The group's metadata must be unchanged, and new
+     * replicas must be placed only on hosts that vote in the root group. The second rule ensures that a host that is
+     * being removed never gets another replica.
      */
     private static boolean fits(Rearrange.Step step, GroupCatalogueState state) {
         GroupMetadata row = step.expected();

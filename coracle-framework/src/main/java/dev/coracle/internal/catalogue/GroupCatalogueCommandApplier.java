@@ -76,8 +76,8 @@ final class GroupCatalogueCommandApplier {
     }
 
     /**
-     * Removes a new group's name from the catalogue's list of declared groups that have been deleted. Returns true if
-     * the name was not on that list.
+     * Removes a new group's name from the list of groups that were declared by the application and later deleted.
+     * Returns true if the name was not on that list.
      */
     private boolean takeName(GroupDeclaration declared) {
         boolean isNew = !deletions.declared().contains(declared.name());
@@ -86,8 +86,8 @@ final class GroupCatalogueCommandApplier {
     }
 
     /**
-     * Adds the groups of one declaration. Each group gets an initial member on every host in its layout, or on all
-     * hosts if it has no layout.
+     * Adds the groups of one declaration. Each group gets an initial member on every host that was chosen for it (its
+     * layout), or on all hosts if none were chosen.
      */
     private void add(
             GroupDeclaration declared,

@@ -124,7 +124,10 @@ public record GroupCatalogueState(
         return groups.census().assigned() > 0;
     }
 
-    /** Returns the reduced state that is sent to clients. See {@link GroupMetadata#forClients}. */
+    /**
+     * Returns a copy of this catalogue without the fields that clients do not need. See
+     * {@link GroupMetadata#forClients}.
+     */
     public GroupCatalogueState forClients() {
         GroupMetadataMap rows = GroupMetadataMap.EMPTY.with(
                 List.of(),

@@ -72,8 +72,8 @@ public record GroupMetadata(
     }
 
     /**
-     * Returns the {@code seed} component if the group was restored or recovered from the given replica, and otherwise
-     * null.
+     * Returns the record of the replica from which the group was restored or recovered, if that is the given replica.
+     * Returns null otherwise.
      */
     public @Nullable RestoreSourceReplica seedOf(ReplicaMetadata replica) {
         return seed != null && seed.key() == replica.key() ? seed : null;

@@ -10,7 +10,7 @@ import java.util.List;
  * of the deletion, and could keep acknowledging commands. The deletion therefore stays pending until too few replicas
  * remain to form a majority.
  *
- * @param row the group's last row in the cluster's catalogue of groups
+ * @param row the group's last record in the cluster's catalogue of groups
  * @param awaited the hosts that have neither stopped their replica nor been removed, in ascending order
  * @param voters the lowest number of voters that any replica reported when it stopped, or 0 if none has reported.
  *     Voters that were being removed are not counted

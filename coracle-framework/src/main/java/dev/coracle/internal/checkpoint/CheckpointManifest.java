@@ -123,7 +123,10 @@ final class CheckpointManifest {
         return effectsAt >= 0;
     }
 
-    /** Returns the manifest's bytes without the effects section. */
+    /**
+     * Returns the bytes of the snapshot's header and file list, without the section of pending events, messages and
+     * timers.
+     */
     byte[] bytes() {
         return bytes.toByteArray();
     }

@@ -24,7 +24,7 @@ public final class CheckpointSnapshotStore implements SnapshotStore {
     private final CheckpointDirectories checkpoints;
     private final SnapshotStore snapshots;
 
-    /** Whether snapshot streams include the contents of the files, or only the manifest. */
+    /** Whether snapshot streams include the contents of the files, or only the header and the list of files. */
     private final boolean whole;
 
     /** The executor that releases a checkpoint after it has been read. Releasing may delete the checkpoint. */
@@ -159,7 +159,10 @@ public final class CheckpointSnapshotStore implements SnapshotStore {
     private final class CheckpointSource implements Source {
         private final SnapshotMetadata metadata;
 
-        /** The open {@code .snap} file that holds the manifest, or null if the whole manifest is in memory. */
+        /**
+         * The open {@code .snap} file that holds the checkpoint's manifest (its header and list of files), or null if
+         * the whole manifest is in memory.
+         */
         private final @Nullable Source snap;
 
         private final CheckpointManifest manifest;

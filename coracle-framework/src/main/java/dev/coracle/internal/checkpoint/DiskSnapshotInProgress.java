@@ -134,8 +134,8 @@ final class DiskSnapshotInProgress implements StateMachineSnapshotter.PinnedFile
                     working.warnOfCopies("neverChanges is false for " + name);
                 }
             } else if (neverChanges && working.has(name)) {
-                // The checkpoint has a copy of an immutable file instead of a hard link. There is no warning if the
-                // working directory has lost the file: it was then probably linked, and the storage engine has just
+                // Warn that the checkpoint has a copy of an immutable file instead of a hard link. Do not warn if the
+                // file is no longer in the working directory: it was probably linked, and the storage engine has just
                 // deleted the original.
                 working.warnOfCopies("the checkpoint has a copy of " + name);
             }

@@ -43,7 +43,10 @@ final class FailedCheckpointFileTracker {
         return checkpoint.list().files().stream().filter(files::contains).toList();
     }
 
-    /** Verifies a suspect file again, and clears the suspicion if the file is intact. */
+    /**
+     * Verifies a file that failed an earlier read or check. If the file is intact, it is no longer tracked as possibly
+     * corrupt.
+     */
     void recheck(Checkpoint checkpoint, CheckpointFileList.File file) throws IOException, Checkpoint.DamagedException {
         checkpoint.check(file, true);
         files.remove(file);

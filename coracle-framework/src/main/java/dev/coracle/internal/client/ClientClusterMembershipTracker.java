@@ -68,12 +68,14 @@ public final class ClientClusterMembershipTracker {
     private final Map<String, CompletableFuture<MembersReply>> pending = new HashMap<>();
 
     /**
-     * The member addresses that were learned from responses that named no leader, each with the cluster that listed it.
-     * Used only until the client has been bound to a cluster.
+     * Member addresses from responses that named no leader, each mapped to the cluster that listed the address. Used
+     * only until the client has learned its cluster's ID.
      */
     private final Map<String, ClusterIdentity> hints = new LinkedHashMap<>();
 
-    /** The IDs of the clusters that this client used before it switched to a cluster restored from them. */
+    /**
+     * The IDs of the clusters that this client has left in order to follow a cluster that was restored from their data.
+     */
     private final Set<Long> left = new HashSet<>();
 
     private volatile long id;
@@ -90,7 +92,7 @@ public final class ClientClusterMembershipTracker {
     private long term;
 
     /**
-     * Creates an instance that is not yet bound to a cluster.
+     * Creates an instance that does not know its cluster's ID yet.
      *
      * @param name the name that the cluster must have, or empty to accept any name
      */
@@ -128,7 +130,7 @@ public final class ClientClusterMembershipTracker {
     }
 
     /**
-     * Returns whether the client has not been bound to a cluster yet, and would accept any cluster that responds at the
+     * Returns whether the client does not know its cluster's ID yet, and would accept any cluster that responds at the
      * given address.
      */
     boolean acceptsAnyClusterAt(String address) {

@@ -156,7 +156,7 @@ final class ClientLeaderSearch {
         // Discard responses from other clusters. Such responses may have been collected before this client learned its
         // own cluster's ID.
         replies.values().removeIf(reply -> cluster.id() != 0 && reply.clusterId() != cluster.id());
-        // Skip any follower whose reported leader has responded to this search. That node must have denied being the
+        // Skip a follower if the node that it names as leader has also responded. That node must have denied being the
         // leader, or the search would have ended, so the follower's information is outdated.
         replies.values().stream()
                 .filter(reply ->
@@ -181,8 +181,8 @@ final class ClientLeaderSearch {
             if (error == null) {
                 result.complete(reply);
             } else {
-                // If both error and mostTelling say that a different cluster responded, report error. It may also
-                // explain why the client did not switch to that cluster.
+                // If the search and the attempt to switch to a restored cluster both failed because a different cluster
+                // responded, report the second error. It may also explain why the client did not switch.
                 Throwable reason = RpcClientUtils.isOtherCluster(error) && RpcClientUtils.isOtherCluster(mostTelling)
                         ? error
                         : mostTelling;

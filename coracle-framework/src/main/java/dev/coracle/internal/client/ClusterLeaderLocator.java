@@ -115,8 +115,8 @@ final class ClusterLeaderLocator implements LeaderLocator {
         lastSearchNanos = now;
         Found found = current;
         if (found != null) {
-            // Ask the member that the previous search found last. That member may be a deposed leader that is cut off
-            // from the others and still reports itself as the leader.
+            // Move the previously found member to the end of the search order. It may be a deposed leader that is cut
+            // off from the others and still reports itself as the leader.
             suspects.remove(found.peer.address);
             suspects.add(found.peer.address);
             suspects.retainAll(cluster.addresses());

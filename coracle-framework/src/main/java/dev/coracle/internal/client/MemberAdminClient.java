@@ -238,7 +238,7 @@ public final class MemberAdminClient {
                                 ? CompletableFuture.completedFuture(new MembersReply(0, address, cluster.members()))
                                 : CompletableFuture.failedFuture(error))
                         .thenCompose(found -> {
-                            // Send the member ID for the receiver to verify only if the cluster lists that ID at this
+                            // Ask the receiver to verify its member ID only if the cluster lists that ID at this
                             // address. An unlisted ID probably means that the application knew only the address and
                             // made up the ID. In that case, any member at the address should serve the request.
                             boolean listed = found.list().members().stream()

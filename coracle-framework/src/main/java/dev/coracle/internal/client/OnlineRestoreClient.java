@@ -59,7 +59,7 @@ public final class OnlineRestoreClient {
     private final World world;
     private final MembersReply hosts;
 
-    /** For each host, the keys of the restored logs whose upload has started. */
+    /** For each host, the IDs (replica keys) of the restored logs whose upload has started. */
     private final Map<Long, List<Long>> keys = new TreeMap<>();
 
     private final List<LastEvent> lastEvents = new ArrayList<>();

@@ -98,8 +98,8 @@ public record PlacementClient(MemberAdminClient calls) {
     }
 
     /**
-     * Returns a future like {@code call}, but failures are converted to {@link IOException}s. If the host is too old to
-     * support the call, the exception's message says so.
+     * Returns a future like {@code call}, but failures are converted to {@link IOException}s. If the host runs an older
+     * release that does not support the call, the exception's message says so.
      */
     static <T> CompletableFuture<T> explained(CallKind kind, String address, CompletableFuture<T> call) {
         return call.exceptionallyCompose(error -> CompletableFuture.failedFuture(

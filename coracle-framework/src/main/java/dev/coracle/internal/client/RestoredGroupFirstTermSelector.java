@@ -24,10 +24,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the first term of each group that a {@link OnlineRestoreClient} restores. Event IDs contain the term and must
- * keep increasing, so the new term must exceed every term of the replaced group. If that group was deleted, its terms
- * are unknown. For that case, the new term is also at least the hosts' current time in milliseconds. The methods block
- * the calling thread.
+ * Chooses the first term of each group that an {@link OnlineRestoreClient} restores. Event IDs contain the term and
+ * must keep increasing, so the new term must exceed every term of the replaced group. If that group was deleted, its
+ * terms are unknown. For that case, the new term is also at least the hosts' current time in milliseconds. The methods
+ * block the calling thread.
  */
 final class RestoredGroupFirstTermSelector {
     private final MemberAdminClient calls;

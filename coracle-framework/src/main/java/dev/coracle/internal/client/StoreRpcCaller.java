@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The RPC caller for a client of the key-value store. The store may run on standalone members or on hosts, and the
- * client does not know in advance which it is. The two kinds of process need different callers, and refuse each other's
- * calls. Until the client has found its cluster, this class therefore calls an address as a standalone member first,
- * and calls it again as a host if a host refuses the first call. Thread-safe.
+ * client does not know in advance which it is. The two kinds of server need different RPC callers, and each refuses
+ * calls that are meant for the other. Until the client has found its cluster, this class therefore calls an address as
+ * a standalone member first, and calls it again as a host if a host refuses the first call. Thread-safe.
  */
 public final class StoreRpcCaller implements Caller {
     private final Caller members;
@@ -24,8 +24,8 @@ public final class StoreRpcCaller implements Caller {
     private volatile @Nullable ClientClusterMembershipTracker cluster;
 
     /**
-     * The caller for hosts, which is opened when a host first responds. Written only while holding the lock on
-     * {@code this}.
+     * The RPC client for calling multi-group hosts, which is opened when a host first responds. Written only while
+     * holding the lock on {@code this}.
      */
     private volatile @Nullable Caller hosts;
 
@@ -90,8 +90,8 @@ public final class StoreRpcCaller implements Caller {
         if (hosts == null && !closed) {
             hosts = newHostCaller.get();
         }
-        // The caller for hosts is null only after close(). In that case return the closed caller for members, which
-        // fails every call.
+        // The RPC client for hosts is null only after close(). In that case return the closed RPC client for standalone
+        // members, which fails every call.
         return Objects.requireNonNullElse(hosts, members);
     }
 

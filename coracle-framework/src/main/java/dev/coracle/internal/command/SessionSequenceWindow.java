@@ -19,10 +19,9 @@ public final class SessionSequenceWindow {
     private long nextSequence;
 
     /**
-     * The lowest sequence number that the previous client of a resumed session certainly has not used, along with all
-     * higher numbers. It is unknown until a command succeeds. The cluster answers a command only if its number is
-     * within one window of the highest number used. So after a success, all numbers more than one window higher are
-     * unused.
+     * In a resumed session, the previous client is known to have used no sequence number from this one on. The value is
+     * unknown until a command succeeds. The cluster answers a command only if its number is within the window size of
+     * the highest number used, so a success gives an upper bound on the used numbers.
      */
     private long firstUnused;
 
@@ -48,7 +47,10 @@ public final class SessionSequenceWindow {
         return id;
     }
 
-    /** Assigns the next sequence number to a command. Returns null if the window is full. */
+    /**
+     * Assigns the next sequence number to a command. Returns null if that number would be too far ahead of the oldest
+     * pending command.
+     */
     synchronized EntryEnvelope.@Nullable InSession acquire(byte[] command) {
         long lowest = pending.isEmpty() ? nextSequence : pending.first();
         if (nextSequence - lowest >= ClientSessionTable.WINDOW) {

@@ -77,8 +77,8 @@ public record ClusterIdentityFile(
         public static final Founding NONE = of(0);
 
         /**
-         * Returns a record for a cluster file that has no format level. Level 8 is assumed, because releases at that
-         * level stored only the number of initial members.
+         * Returns the bootstrap record for a cluster file that stores the number of initial members but no data format
+         * version. Version 8 is assumed, because releases at that version wrote such files.
          */
         public static Founding of(int founders) {
             return new Founding(founders, CompatibilityVersion.RECORDED_EFFECTS.level());

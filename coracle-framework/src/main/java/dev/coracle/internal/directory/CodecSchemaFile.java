@@ -71,8 +71,8 @@ public final class CodecSchemaFile {
                 requireCompatible(stored, shape, settings);
                 if (!settings.namedCodecs.isEmpty() || settings.machine instanceof SchemaRecordingStateMachine) {
                     // Merge the stored and the current schema, so that the file keeps the types and fields that the
-                    // application has removed. Stored data may still use them. The startup would not detect that,
-                    // because it decodes no values of the codecs in namedCodecs.
+                    // application has removed. Stored data may still use them. The member would not notice that at
+                    // startup, when it decodes nothing with the additional codecs in namedCodecs.
                     CodecSchema union = CodecSchemaMerger.of(stored, shape);
                     changed = union.equals(stored) ? null : union;
                     return;

@@ -77,8 +77,8 @@ public final class DataDirectory implements AutoCloseable {
     private final PersistentFlagFile firstLevel;
 
     /**
-     * The marker file that exists while an empty directory waits to bootstrap or join a cluster. Its value is returned
-     * by {@link #promisedIncarnation}.
+     * The marker file that exists while a node with an empty directory waits to bootstrap or join a cluster. It stores
+     * the directory ID that the node has announced; see {@link #promisedIncarnation}.
      */
     private final PersistentFlagFile waiting;
 

@@ -32,8 +32,8 @@ public final class GroupTypeSchemaFiles {
      */
     public GroupTypeSchemaFiles(Disk disk, DataDirectory directory, Map<String, MemberConfiguration<?, ?, ?>> samples)
             throws StartException, StorageException {
-        // Compute one schema ID for all group types. The single ID that an error tells the operator to accept then
-        // covers every type that has changed.
+        // Compute one schema ID for all group types. After a schema change, an error asks the operator to accept the
+        // new ID, and accepting this one ID then covers every type that has changed.
         int checksum = 0;
         for (MemberConfiguration<?, ?, ?> sample : new TreeMap<>(samples).values()) {
             if (sample.machine instanceof SchemaRecordingStateMachine machine) {
@@ -84,7 +84,10 @@ public final class GroupTypeSchemaFiles {
         Objects.requireNonNull(codecs.get(type)).onUndecodableData();
     }
 
-    /** Gives a new replica's state machine access to the files of its type, if the state machine needs them. */
+    /**
+     * Gives a new replica's state machine access to the schema files of its group type, if the state machine needs
+     * them.
+     */
     public void attach(String type, Object machine) {
         if (machine instanceof SchemaRecordingStateMachine recording) {
             recording.setSchemaStore(Objects.requireNonNull(stores.get(type)));

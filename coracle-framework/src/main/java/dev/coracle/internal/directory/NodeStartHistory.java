@@ -30,16 +30,15 @@ public record NodeStartHistory(long generation, int admitted, List<Long> ids) {
     static final int MAX_STARTS = 32;
 
     /**
-     * The maximum number of starts in the history that no other member is known to have seen. Without this limit, a
-     * member in a crash loop would fill the history with such starts, and evict the last start that the other members
-     * remember.
+     * The limit on startups in the history that no other member is known to have seen. Without this limit, a member in
+     * a crash loop would fill the history with such startups, and evict the last one that the other members remember.
      */
     private static final int MAX_UNKNOWN = 8;
 
     /**
-     * The maximum age of a start that is assumed to have been evicted from the history. The age is the counter of the
-     * history's oldest start minus the counter of that start. An older start is assumed to come from a different
-     * history. The limit is small, so that the fully random IDs of older versions rarely fall within it.
+     * How far a startup's counter may be below the oldest counter in the history for that startup to count as evicted.
+     * A startup with an even lower counter is assumed to come from a different history. The limit is small, so that the
+     * fully random IDs of older versions rarely fall within it.
      */
     private static final int MAX_EVICTED_AGE = 1 << 20;
 

@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CallbackDispatcher implements Executor {
     /**
-     * The minimum number of completed promises for which the callbacks are run in a {@link FlushBatcher}. A burst collects the
-     * work that the callbacks submit, and submits it as one batch. With fewer promises, the burst's timer would cause
-     * more thread wake-ups than the batching saves.
+     * The minimum number of completed promises for which the callbacks are run in a {@link FlushBatcher}. The batcher
+     * collects the work that the callbacks submit, and submits it all together. With fewer promises, the batcher's
+     * timer would cause more thread wake-ups than the batching saves.
      */
     private static final int LARGE_BATCH = 32;
 
@@ -122,8 +122,8 @@ public final class CallbackDispatcher implements Executor {
 
     /**
      * Called before an application thread blocks on a future. Runs any work that the thread has deferred in a
-     * {@code Burst}, because the future may depend on that work. Also tells {@code World.Threads} that the thread is
-     * about to wait.
+     * {@code FlushBatcher}, because the future may depend on that work. Also tells {@code World.Threads} that the
+     * thread is about to wait.
      */
     void beforeWait(CompletableFuture<?> future) {
         FlushBatcher.flushNow();

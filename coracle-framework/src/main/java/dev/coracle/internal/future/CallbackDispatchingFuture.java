@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
  * futures are overridden to inherit the second future's dependency too.
  */
 abstract class CallbackDispatchingFuture<T extends @Nullable Object> extends CompletableFuture<T> {
-    /** The value of {@link #need} for a future that depends on the state machine's thread from the start. */
+    /**
+     * The value of {@link #need} for a future that is known at its creation to need the state machine's thread in order
+     * to complete.
+     */
     static final CompletableFuture<Boolean> NEEDS_APPLIER = completedFuture(true);
 
     final CallbackDispatcher dispatcher;

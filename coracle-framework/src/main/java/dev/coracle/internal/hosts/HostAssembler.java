@@ -71,7 +71,7 @@ final class HostAssembler implements HostStartupExtension {
     private final HostStorage storage;
     private final World.Pools pools;
 
-    /** Completes once the replicas have been updated from the cluster's catalogue of groups for the first time. */
+    /** Completes once this host has first adjusted its replicas to match the cluster's catalogue of groups. */
     private final CompletableFuture<VoidResult> following = new CompletableFuture<>();
 
     /** The host's parts, or null until the root group is assembled. */

@@ -52,8 +52,8 @@ final class ValidatedGroupDeclarations implements GroupTypeRegistry {
     private boolean hasEffects;
 
     /**
-     * The names of the group types that the cluster's catalogue of groups uses but this host does not know, and for
-     * which {@link #planFor} has already logged a warning. Used only on the root group's worker thread.
+     * The names of the group types for which {@link #planFor} has already warned that the cluster uses them but this
+     * host does not know them. Used only on the root group's worker thread.
      */
     private final Set<String> missingTypes = new HashSet<>();
 

@@ -55,7 +55,7 @@ public final class ChecksumMismatchResolver {
      */
     record Answer(long agreesAfter, boolean withholds) {
         /**
-         * Encodes this response. For compatibility with older members (format level 8), the encoding also has an
+         * Encodes this response. For compatibility with older members (data format version 8), the encoding also has an
          * application version and an uptime. The uptime is always sent as 0, because a higher value could make such an
          * older member stop itself.
          */

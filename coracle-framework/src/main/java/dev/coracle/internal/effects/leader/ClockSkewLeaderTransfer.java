@@ -22,7 +22,8 @@ public final class ClockSkewLeaderTransfer {
     private final MemberLogger log;
 
     /**
-     * The number of election timeouts for which this member has led with a clock that disagrees with the majority's.
+     * How long this member has been the leader while its wall clock disagreed with the majority's, in election
+     * timeouts.
      */
     private long timeouts;
 

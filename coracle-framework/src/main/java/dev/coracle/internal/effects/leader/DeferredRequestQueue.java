@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Delays requests, in order, until the leader has logged and applied the entries that must precede them. Thread-safe.
  */
 final class DeferredRequestQueue {
-    /** An action that proposes the next of the log entries that the delayed requests are waiting for. */
+    /** An action that proposes the next log entry that must be applied before the delayed requests can proceed. */
     interface Step {
         void run(long deadlineNanos, Reply<@Nullable Object> reply);
     }

@@ -109,7 +109,8 @@ public final class InterGroupMessageReceiver<C> {
             MessagePayload message = MessagePayload.decode(item.payload());
             return message.isReturn() || check(message).room();
         } catch (MalformedException | CommandRefusedException | IllegalArgumentException e) {
-            return true; // An invalid message is returned to its sender, and the returned message needs memory.
+            // An invalid message needs memory too, because it is stored until it is returned to its sender.
+            return true;
         }
     }
 

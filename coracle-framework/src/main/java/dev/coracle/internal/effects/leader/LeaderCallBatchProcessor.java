@@ -159,9 +159,9 @@ public final class LeaderCallBatchProcessor<C, R extends @Nullable Object>
     }
 
     /**
-     * Runs the state machine again if received messages are waiting, or if its last batch ran under a restriction that
-     * may have ended. Called whenever the group receives a message, and whenever its pending events, messages or timers
-     * change.
+     * Runs the state machine again if received messages are waiting, or if its last batch of work was restricted, for
+     * example by a memory limit. Called whenever the group receives a message, and whenever its pending events,
+     * messages or timers change.
      */
     public void onChange() {
         if (restricted || machine.receivedBytes() > 0) {
@@ -260,8 +260,9 @@ public final class LeaderCallBatchProcessor<C, R extends @Nullable Object>
     private boolean maybePropose(Turn turn) {
         restricted = turn.closed || turn.isHeld() || turn.roomBytes == 0 || turn.receivedTooMuch;
         if (restricted) {
-            // Run the state machine again after an election timeout. The restriction may end without any change in this
-            // group, and nothing else would then wake the state machine.
+            // The state machine's work was restricted, for example by a memory limit, so run it again after an election
+            // timeout. The restriction may end without any change in this group, and nothing else would then wake the
+            // state machine.
             alarm.ringIn(timing.electionNanos(), this::wake);
         }
         if (turn.closed) {

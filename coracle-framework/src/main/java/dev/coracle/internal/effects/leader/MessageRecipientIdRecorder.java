@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * The recipient may soon be restored from the same backup, and may already have applied some of the messages.
  */
 public final class MessageRecipientIdRecorder {
-    /** The maximum number of outdated recipient records that are corrected in one pass over the recipients. */
+    /** The maximum number of message recipients whose outdated group IDs are corrected in one pass. */
     private static final int MAX_CORRECTIONS = 64;
 
     /** The route to a recipient, and the cluster IDs of the sender and the recipient. */
@@ -40,8 +40,8 @@ public final class MessageRecipientIdRecorder {
     private final long ownCluster;
 
     /**
-     * The number of group deletions in the cluster's catalogue of groups when {@code sweep} last found all recipient
-     * records up to date. This field and {@link #sweeping} are used only on the worker thread.
+     * The number of groups that the cluster had deleted when {@code sweep} last found this group's records of its
+     * message recipients up to date. This field and {@link #sweeping} are used only on the worker thread.
      */
     private long swept = -1;
 
@@ -281,9 +281,9 @@ public final class MessageRecipientIdRecorder {
         } else if (first == null) {
             return catalogue.nextGroup() > binding.group();
         }
-        // This group may be a shard that was restored into a shard set that is newer than its backup. The group ID that
-        // it has recorded for its own set is then that of the old set. Do not treat the set as deleted, because
-        // messages between its shards must still be delivered.
+        // This group may be a shard whose shard set was recreated after the shard's backup was taken. The restored
+        // shard then still has the old set's group ID on record. Do not treat the set as deleted, because messages
+        // between its shards must still be delivered.
         String own = state.origin().group();
         boolean isOwnSet = GroupNames.setOf(own).equals(name) && isCurrent(own, ownCluster, catalogue);
         return first.id() > binding.group() && !(isInherited(binding, catalogue) && (isRestored(first) || isOwnSet));

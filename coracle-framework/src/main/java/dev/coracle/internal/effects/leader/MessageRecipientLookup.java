@@ -32,8 +32,8 @@ public interface MessageRecipientLookup {
     }
 
     /**
-     * Returns whether groups may be deleted in this cluster, which is the case once the cluster has switched to a
-     * format level that supports deletion.
+     * Returns whether groups may be deleted in this cluster, which is the case once the cluster has switched to a data
+     * format version that supports deletion.
      */
     default boolean mayBeDeleted() {
         return false;

@@ -35,7 +35,7 @@ public record OutboxAdminTask(
         MARK,
         /**
          * Checks whether any messages to a group have been lost. This action and the ones below it require a member
-         * that supports format level 8.
+         * that supports data format version 8.
          */
         COMPARE,
         /**

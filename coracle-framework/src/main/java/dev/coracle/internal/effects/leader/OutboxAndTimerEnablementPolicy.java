@@ -43,8 +43,8 @@ public final class OutboxAndTimerEnablementPolicy {
     private final @Nullable OutboxAndTimerEnablementProposer effects;
 
     /**
-     * Whether an attempt to enable events, messages and timers has failed because a member might be too old to support
-     * them. Once this is true, commands are proposed without first making such an attempt.
+     * Whether an attempt to enable events, messages and timers has failed because a member might run a release that
+     * does not support them. Once this is true, commands are proposed without first making such an attempt.
      */
     private volatile boolean refused;
 

@@ -35,8 +35,8 @@ public final class OutboxAndTimerMemoryLimits implements AutoCloseable {
     private static final long UNKNOWN_HEAP_BYTES = 512 << 20;
 
     /**
-     * The amount that one category of a group's memory, such as its timers, has taken from the budget that the host's
-     * groups share. The amount is updated only when the usage has changed by at least {@code STEP_BYTES}.
+     * The share of the host's memory budget that a group has taken for one purpose, such as its timers. The amount is
+     * updated only when the usage has changed by at least {@code STEP_BYTES}.
      */
     private static final class Charge {
         final ByteBudget.Share share;

@@ -62,8 +62,8 @@ public final class OutboxAndTimerStatusReporter {
     }
 
     public EffectsStatus status() {
-        // Read the state machine's stored work before the outboxes, so that work that moves to an outbox between the
-        // two reads is not missed.
+        // Read the work that is pending inside the state machine first, and then the queues of outgoing events and
+        // messages. Work that moves to those queues between the two reads is then not missed.
         StoredWork stored = storedWork();
         EventSourceIdentity origin = state.origin();
         OutboxAndTimerState.Counts counts = state.counts();
@@ -208,7 +208,9 @@ public final class OutboxAndTimerStatusReporter {
         return problem;
     }
 
-    /** Returns whether the last delivery attempt for a backlog has failed, according to a leader's status. */
+    /**
+     * Returns whether the last delivery attempt for a topic or recipient has failed, according to a leader's status.
+     */
     public static boolean hasFailed(EffectsStatus.Backlog backlog) {
         return !List.of("", SLOW_PUBLISHER, SLOW_GROUP).contains(backlog.problem());
     }

@@ -131,8 +131,8 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
             clock.stamp(
                     deadlineNanos, reply, timeMillis -> propose.propose(entryOf(data, timeMillis), timeMillis, reply));
         } else {
-            // Effects are not enabled yet, so the other members may run a version that cannot report its time. Use the
-            // local clock without comparing it to theirs.
+            // Events, messages and timers are not enabled yet, so the other members may run a version that cannot
+            // report its time. Use the local clock without comparing it to theirs.
             propose.propose(data, calendar.timeMillis(), reply);
         }
     }

@@ -24,13 +24,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ProposalThrottle {
     /**
-     * The divisor that gives the memory budget for proposed but unapplied entries. Their estimated total memory may be
-     * at most the lowest configured memory limit divided by this value.
+     * Proposed but unapplied entries may use at most {@code 1 / PARTS_OF_LIMIT} of the lowest configured memory limit,
+     * by their estimated size.
      */
     private static final int PARTS_OF_LIMIT = 4;
     /**
-     * The memory that each unapplied entry is assumed to need at least, even if recent entries have needed none. The
-     * memory limit is divided by this value to cap the number of unapplied entries.
+     * The minimum memory that is assumed for each unapplied entry, even if recent entries have needed none. The memory
+     * limit is divided by this value to cap the number of unapplied entries.
      */
     private static final long SURPRISE_BYTES = 16 << 10;
 

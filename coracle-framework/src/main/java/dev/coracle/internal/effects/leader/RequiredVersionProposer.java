@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Copies the cluster's minimum required version into one group's own log. The state machine's {@code apply} method may
  * then depend on that version, because it changes at the same log index on all replicas. This class proposes entries
- * that raise a hosted group's required application version, and entries that switch the group to format level 8 or 9.
- * Thread-safe, except for {@link #advance}.
+ * that raise a hosted group's required application version, and entries that switch the group to data format version 8
+ * or 9. Thread-safe, except for {@link #advance}.
  */
 public final class RequiredVersionProposer {
     private final OutboxAndTimerState state;
@@ -37,8 +37,8 @@ public final class RequiredVersionProposer {
     private final int ownApplication;
 
     /**
-     * Whether only an operator may raise the cluster's format level. True if a release below format level 8 may have
-     * run in the cluster.
+     * Whether only an operator may raise the cluster's data format version. True if the cluster may ever have run a
+     * release whose format version is below 8.
      */
     private volatile boolean awaitsOperator;
 
@@ -90,8 +90,8 @@ public final class RequiredVersionProposer {
     }
 
     /**
-     * Returns the log entry that switches this group to the format level that the cluster requires, or null if no
-     * switch is needed.
+     * Returns the log entry that switches this group to the data format version that the cluster requires, or null if
+     * no switch is needed.
      */
     private @Nullable OutboxAndTimerLogEntry nextSwitch() {
         if (!state.isUsed() || state.isNormalizing()) {
@@ -148,8 +148,8 @@ public final class RequiredVersionProposer {
     }
 
     /**
-     * If the cluster is new, tries to raise its required format level to the highest level that all its initial members
-     * have always supported. Then runs {@code next}, whether or not the level was raised.
+     * If the cluster is new, tries to raise its required data format version to the highest version that all its
+     * initial members have always supported. Then runs {@code next}, whether or not the version was raised.
      */
     void raiseIfNew(Runnable next) {
         if (awaitsOperator || gate.required().covers(CompatibilityVersion.RECORDED_EFFECTS)) {

@@ -16,8 +16,8 @@ import java.util.OptionalLong;
  */
 final class BackupCutoffCalculator {
     /**
-     * The number of recent backups for which a member remembers where they end in its log. It is at least the number of
-     * backups that a host can send concurrently.
+     * The number of recent backups whose end position in the log is remembered. It is at least the number of backups
+     * that a host can send concurrently.
      */
     private static final int KEPT_RAISES = 32;
 

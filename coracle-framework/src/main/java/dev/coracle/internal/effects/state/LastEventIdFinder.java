@@ -57,9 +57,9 @@ public final class LastEventIdFinder {
 
     public void readEntry(Entry entry) {
         byte[] data = entry.data();
-        // Skip entries without a timestamp (context), which a restore or recovery appends in a new, higher term. Event
-        // IDs are ordered by term. A bound taken from such an entry would exceed the IDs of lost events, as if those
-        // events had survived.
+        // Skip entries without a timestamp (a null context). A restore or recovery appends such entries in a new,
+        // higher term. Event IDs are ordered by term, so using such an entry for the last event ID would make lost
+        // events appear to have survived.
         if (entry.type() != EntryType.NORMAL || data == null || data.length == 0 || entry.context() == null) {
             return;
         }

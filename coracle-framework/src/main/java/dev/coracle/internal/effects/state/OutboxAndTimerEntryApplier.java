@@ -312,8 +312,8 @@ public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
     }
 
     /**
-     * Counts a refused timer. Refusals are logged at exponentially growing intervals, because an application may refuse
-     * timers routinely.
+     * Counts a fired timer whose command the state machine has refused. Refusals are logged at exponentially growing
+     * intervals, because an application may refuse timers routinely.
      */
     private void countRefusal(EntryInfo entry, PendingSideEffect timer, CommandRefusedException refusal) {
         long count;

@@ -108,7 +108,7 @@ public sealed interface OutboxAndTimerLogEntry {
         }
     }
 
-    /** Records how many shards a recipient has; 0 for a single group. */
+    /** Records how many shards a message recipient has, or 0 if the recipient is a single group. */
     record Resolve(String recipient, int shards) implements OutboxAndTimerLogEntry {
         @Override
         public byte[] encode() {

@@ -197,7 +197,7 @@ public final class OutboxAndTimerState {
 
     /**
      * Returns whether the group sorts each command's events, messages and timers into a canonical order, as it does
-     * from format level 9 on.
+     * from data format version 9 on.
      */
     public boolean isNormalizing() {
         return normalizing;
@@ -330,8 +330,8 @@ public final class OutboxAndTimerState {
 
     /**
      * Returns the names of all groups and shard sets to which this group has addressed messages, whether or not those
-     * recipients exist. From format level 7 on, the result also includes the groups and shard sets that have sent
-     * messages to this group.
+     * recipients exist. From data format version 7 on, the result also includes the groups and shard sets that have
+     * sent messages to this group.
      */
     public synchronized Set<String> partners() {
         Set<String> names = new TreeSet<>(outboxes.recipients().keySet());

@@ -14,7 +14,7 @@ import dev.coracle.internal.bytes.ByteWriter;
  * @param senderCluster the sender's own cluster ID, which changes when the sender is restored or recovered
  */
 public record RecipientNameBinding(long cluster, long group, long senderCluster) {
-    /** The binding of a recipient whose name has not been tied to a particular group. */
+    /** The placeholder for a message recipient whose name has not been resolved to a particular group. */
     public static final RecipientNameBinding NONE = new RecipientNameBinding(0, 0, 0);
 
     ByteWriter write(ByteWriter out) {

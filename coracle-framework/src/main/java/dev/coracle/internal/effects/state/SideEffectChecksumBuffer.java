@@ -26,14 +26,14 @@ final class SideEffectChecksumBuffer {
     private record OfCommand(long index, long digest) {}
 
     /**
-     * The digests that are not yet recorded in the log. Their log indexes are ascending, and greater than
-     * {@link #recorded}.
+     * The digests (hashes) of commands' events, messages and timers that are not yet recorded in the log. Their log
+     * indexes are ascending, and greater than {@link #recorded}.
      */
     private final Deque<OfCommand> open = new ArrayDeque<>();
 
     /**
-     * The log index up to which the entries' digests have been recorded in the log. It is 0 until the group has
-     * switched to format level 8, which introduced digests.
+     * The log index up to which digests (hashes) of the entries' events, messages and timers have been recorded in the
+     * log. It is 0 until the group has switched to data format version 8, which introduced digests.
      */
     private volatile long recorded;
 
@@ -124,8 +124,8 @@ final class SideEffectChecksumBuffer {
     }
 
     /**
-     * Builds a log entry that covers all digests that are not in the log yet. Returns null if there are no such
-     * digests.
+     * Builds a log entry with a digest (hash) of all events, messages and timers that no logged digest covers yet.
+     * Returns null if there is nothing to cover.
      */
     OutboxAndTimerLogEntry.@Nullable Digest next(int applicationVersion) {
         return !isOpen() ? null : new OutboxAndTimerLogEntry.Digest(recorded, last, sumTo(last), applicationVersion);

@@ -67,7 +67,9 @@ final class SideEffectCollector<C> implements Effects<C> {
     private final EntryInfo entry;
     private final long term;
 
-    /** The calls that the command has made so far, or null once the command has ended. */
+    /**
+     * The command's calls so far to emit events, send messages, or change timers, or null once the command has ended.
+     */
     private @Nullable List<Call> calls = new ArrayList<>();
 
     SideEffectCollector(OutboxAndTimerState state, Codec<C> commands, EntryInfo entry, long term) {

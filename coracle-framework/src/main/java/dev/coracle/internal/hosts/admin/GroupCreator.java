@@ -208,9 +208,8 @@ public final class GroupCreator {
         final List<Request> requests;
 
         /**
-         * The catalogue's next replica key (an ID for a new replica) when the last create command was proposed. The
-         * command is applied only if that key is still the next one. So until the key changes, the command may still
-         * take effect.
+         * The next unused replica ID (key) at the time when the last create command was proposed. The command is
+         * applied only if that ID is still the next one. So until the ID is taken, the command may still take effect.
          */
         private long proposedKey;
 

@@ -47,8 +47,8 @@ final class GroupOutboxDrainer {
     private final Map<String, String> problems = new TreeMap<>();
 
     /**
-     * The groups that cannot be told to refuse input before their deletion, because their leaders run format level 7.
-     * For these groups, this class only polls the pending events, messages and timers.
+     * The groups that cannot be told to refuse input before their deletion, because their leaders run an older release
+     * (data format version 7). For these groups, this class only polls the pending events, messages and timers.
      */
     private final Set<String> notClosed = new HashSet<>();
 

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MessageGapMonitor {
     /**
-     * The number of searches that must find no message gap before automatic searching stops. The second search covers
-     * messages that were in flight during the first.
+     * The number of searches that must find no gap in the messages between groups before automatic searching stops. The
+     * second search covers messages that were in flight during the first.
      */
     private static final int CLEAN_SEARCHES = 2;
 

@@ -79,7 +79,10 @@ public final class RestoredLogReceiver {
      */
     private final Map<Long, Stage> stages = new TreeMap<>();
 
-    /** The replica keys that have been opened since this host started. None may be opened again. */
+    /**
+     * The IDs (replica keys) of the restored logs that have been opened since this host started. None may be opened
+     * again.
+     */
     private final Set<Long> used = new HashSet<>();
 
     RestoredLogReceiver(

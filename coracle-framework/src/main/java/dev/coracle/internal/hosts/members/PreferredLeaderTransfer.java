@@ -28,8 +28,9 @@ record PreferredLeaderTransfer(
         long deadlineNanos,
         Reply<Boolean> reply) {
     void begin() {
-        // A candidate must show that it is not lagging by catching up within a short deadline. If this replica is the
-        // only candidate, the read below is that test, and so gets the short deadline.
+        // A candidate for the leadership must show that it is not lagging by catching up within a short deadline. If
+        // this replica is the only candidate, the linearizable read below serves as that test, and so gets the short
+        // deadline.
         long readDeadlineNanos =
                 candidates.equals(List.of(local.node().id())) ? local.clock().nanoTime() + proofNanos() : deadlineNanos;
         local.node().read(readDeadlineNanos, ReplyCallbackFactory.onDone(reply, index -> consider(0, index)));

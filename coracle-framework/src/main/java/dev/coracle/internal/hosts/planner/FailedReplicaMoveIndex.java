@@ -42,8 +42,7 @@ final class FailedReplicaMoveIndex {
     }
 
     /**
-     * Returns the recently failed replica move because of which the group must not be moved to the host, or null if
-     * there is none.
+     * Returns the recently failed replica move that rules out moving the group to the host, or null if there is none.
      */
     @Nullable
     FailedReplicaMove barring(GroupMetadata row, long host) {

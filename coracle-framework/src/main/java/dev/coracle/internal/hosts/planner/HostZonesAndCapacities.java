@@ -117,7 +117,7 @@ public record HostZonesAndCapacities(
         return zones.getOrDefault(host, "");
     }
 
-    /** Returns whether a host has responded and does not have the given type. */
+    /** Returns whether a host has responded and does not support the given group type. */
     public boolean lacks(long host, String type) {
         HostPlacementInfo profile = profiles.get(host);
         return profile != null && !profile.types().containsKey(type);
@@ -149,7 +149,7 @@ public record HostZonesAndCapacities(
         return profile != null && !profile.stopped().contains(row.id());
     }
 
-    /** Returns a sentence that says why a host cannot take a replica of a type, or null if it can. */
+    /** Returns a sentence that says why a host cannot take a replica of the given group type, or null if it can. */
     public @Nullable String refusal(long host, String type) {
         HostPlacementInfo profile = profiles.get(host);
         if (profile == null) {

@@ -209,7 +209,7 @@ public final class PlacementPlanner {
     }
 
     /**
-     * Returns the step for a move that an operator has requested.
+     * Returns the placement change for a replica move that an operator has requested.
      *
      * @throws IllegalArgumentException with the reason if the move is not possible
      */
@@ -239,7 +239,7 @@ public final class PlacementPlanner {
     }
 
     /**
-     * Returns the step that undoes a group's current move.
+     * Returns the placement change that undoes a group's current replica move.
      *
      * @throws IllegalArgumentException if the group has no move to undo
      */
@@ -645,9 +645,9 @@ public final class PlacementPlanner {
     }
 
     private boolean add(GroupMetadata row, List<Long> hosts, int replicas, long target, long leader) {
-        // Count the group's replicas on non-voting hosts. Until those hosts are removed from the cluster, their
-        // replicas are included in minVoters. A replica is left out if its host is unreachable and a replacement has
-        // already been chosen.
+        // Count the group's replicas on non-voting hosts. Until those hosts leave the cluster, these replicas count
+        // toward the number of voters that the group must keep (minVoters). Skip a replica if its host is unreachable
+        // and a replacement has already been chosen.
         long waiting = row.replicas().stream()
                 .map(ReplicaMetadata::host)
                 .filter(host -> survey.members().contains(host)

@@ -134,7 +134,7 @@ public final class HostWideReplicaStorage {
         }
     }
 
-    /** Opens a new log for a restore, under a replica key that has no files yet. */
+    /** Opens a new log for a restore, under a replica ID (key) that has no files yet. */
     public LogStore openNewLog(long key) throws StorageException {
         if (key <= HostStorage.ROOT || storage.keysWithFiles().contains(key)) {
             throw new StorageException("key: " + key + " must be one that has no files");
@@ -189,8 +189,8 @@ public final class HostWideReplicaStorage {
     }
 
     /**
-     * Deletes the files of all replicas whose keys are not in the given set. This is safe because replica keys are
-     * never reused.
+     * Deletes the files of all replicas whose storage IDs (keys) are not in the given set. This is safe because these
+     * IDs are never reused.
      */
     void dropAllBut(Set<Long> listed) throws StorageException {
         for (long key : storage.keysWithFiles()) {

@@ -37,7 +37,10 @@ final class IncomingReplicaCapacityGuard implements ReplicaSizeTracker.Listener 
     private final boolean watchesHeap;
     private volatile boolean ended;
 
-    /** Whether the marker file has been created. Used only on the state machine's thread. */
+    /**
+     * Whether the marker file that shows that the replica is loading its state has been created. Used only on the state
+     * machine's thread.
+     */
     private boolean marked;
 
     IncomingReplicaCapacityGuard(

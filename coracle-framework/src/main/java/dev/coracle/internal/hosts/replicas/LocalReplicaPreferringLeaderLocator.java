@@ -64,15 +64,16 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
         } else if (task instanceof DeliverMessagesTask deliver
                 && deliver.delivery().recipientCluster() != row.clusterId()) {
             // The recipient group has been replaced by another group with the same name. The sender must detect this,
-            // because a receiving host at format level 7 would deliver the messages to the new group.
+            // because a receiving host of an older release (data format version 7) would deliver the messages to the
+            // new group.
             attempt.giveUp(ReplyCallbackFactory.refused("the recipient has been replaced"));
             return null;
         } else if (local == null || isAlwaysEncoded(task)) {
             return choose(attempt, nowNanos, row);
         } else if (task.kind() == CallKind.REQUIRE_VERSION || local.settings().service != null) {
-            // Encode the task and send it to the local replica, as a remote client would. A REQUIRE_VERSION task cannot
-            // run unless the receiver has decoded it. A built-in service, such as the store, relies on the receiving
-            // side to validate each command.
+            // Encode the task and send it to the local replica, as a remote client would. A REQUIRE_VERSION task needs
+            // objects that it receives only during decoding. A built-in service, such as the store, relies on the
+            // receiving side to validate each command.
             return toHost(ownHost, peers.local(), row, true);
         }
         local.route().send(attempt, attempt.tryDeadlineNanos() - nowNanos);

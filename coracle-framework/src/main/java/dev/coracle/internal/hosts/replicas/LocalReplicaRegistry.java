@@ -63,8 +63,8 @@ public final class LocalReplicaRegistry {
     private final Map<Long, ReplicaLifecycleManager> ending = new ConcurrentSkipListMap<>();
 
     /**
-     * The IDs of the deleted groups for which this host has told the catalogue, or is about to tell it, that the local
-     * replica has stopped. Used only on the root group's worker thread.
+     * The IDs of the deleted groups whose local replica has been, or is about to be, reported to the cluster as
+     * stopped. Used only on the root group's worker thread.
      */
     private final Set<Long> reported = new HashSet<>();
 
@@ -77,7 +77,9 @@ public final class LocalReplicaRegistry {
      */
     private @Nullable GroupCatalogueState followed;
 
-    /** Creates the set, with a {@link ReplicaLifecycleManager} for each group that the application has declared. */
+    /**
+     * Creates the registry, with a {@link ReplicaLifecycleManager} for each group that the application has declared.
+     */
     public LocalReplicaRegistry(
             DeferredRaftNodeReference root,
             ReplicaFactory factory,
@@ -106,7 +108,7 @@ public final class LocalReplicaRegistry {
     }
 
     /**
-     * Starts the replicas that a state of the group catalogue places on this host, and drops all others. Called on the
+     * Starts the replicas that the given catalogue of groups assigns to this host, and drops all others. Called on the
      * root group's worker thread.
      */
     public synchronized void follow(GroupCatalogueState state) throws StorageException {
@@ -148,8 +150,8 @@ public final class LocalReplicaRegistry {
     }
 
     /**
-     * Removes a deleted group from this set and stops its replica. When the replica has stopped, the returned future
-     * completes with the IDs of the voters in the replica's last known configuration.
+     * Removes a deleted group from this registry and stops its replica. When the replica has stopped, the returned
+     * future completes with the IDs of the voters in the replica's last known configuration.
      */
     private CompletableFuture<List<Long>> end(GroupMetadata deleted) {
         ReplicaLifecycleManager slot = Objects.requireNonNull(slots.remove(deleted.name()));
@@ -203,7 +205,7 @@ public final class LocalReplicaRegistry {
                 : slot.clients().route(() -> factory.newRoute(slot, root));
     }
 
-    /** Marks the declared groups that do not exist as stopped, with the given reason. */
+    /** Marks each group that is declared but does not exist as stopped, with the given reason. */
     public void refuseMissing(String reason) {
         LOG.error("the declared groups cannot be created: {}", reason);
         slots.values().forEach(slot -> slot.refuseIfMissing(reason));
@@ -240,7 +242,7 @@ public final class LocalReplicaRegistry {
     /**
      * Returns whether any group in the cluster may have effects (outgoing events, messages or timers). That is assumed
      * if a local replica has enabled effects, or if one of this host's group types can produce them. It is also assumed
-     * if a group has an unknown type and the cluster's format level supports effects.
+     * if a group has an unknown type and the cluster's data format version supports effects.
      */
     public boolean hasEffects() {
         return types.hasEffects()

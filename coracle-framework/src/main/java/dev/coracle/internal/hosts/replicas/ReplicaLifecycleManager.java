@@ -101,8 +101,8 @@ public final class ReplicaLifecycleManager {
     }
 
     /**
-     * Schedules an update that starts, stops or replaces the replica to match the group's row in the catalogue. Called
-     * for each new state of the group catalogue that contains the group.
+     * Schedules an update that starts, stops or replaces the replica to match the group's record in the catalogue.
+     * Called for each new state of the group catalogue that contains the group.
      */
     void follow(GroupMetadata current) {
         if (!current.equals(row)) {

@@ -8,7 +8,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A snapshot of a {@link ReplicaLifecycleManager}'s state, with explanations for callers and operators. */
+/** A point-in-time view of a {@link ReplicaLifecycleManager}'s state, with explanations for callers and operators. */
 public final class ReplicaLifecycleReport {
     private final String name;
     private final long host;

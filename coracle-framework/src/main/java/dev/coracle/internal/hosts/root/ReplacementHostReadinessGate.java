@@ -131,9 +131,9 @@ public final class ReplacementHostReadinessGate {
 
     private static boolean isWhole(
             GroupMetadata row, Map<Long, ReplicaReport> reports, List<Long> remaining, int votingHosts) {
-        // Checking the cluster's catalogue of groups is enough to know that the group's Raft configuration, even a
-        // joint one, does not depend on a lost host. The catalogue lists a lost host until the group has completely
-        // removed that host's replica.
+        // If the cluster's catalogue of groups lists no lost host for this group, then the group's Raft configuration,
+        // even a joint one, does not depend on a lost host. A host stays listed until the group has completely removed
+        // its replica.
         boolean listsLostHost = !remaining.containsAll(row.hosts());
         List<List<Long>> views = reports.entrySet().stream()
                 .filter(each -> each.getValue().status().leader() != 0

@@ -234,8 +234,8 @@ public final class ReplicaPlacementCoordinator {
                 warnings.addAll(mover.warnings());
             }
             for (long learner : hosts.get().configuration().learners()) {
-                // Warn only about groups that run on every host. For the other groups, a replica on this learner may
-                // simply be in the middle of a move, so their warnings are left to ReplicaMoveCoordinator.
+                // Warn only about groups that run on every host. For the other groups, a replica on this non-voting
+                // host may simply be in the middle of a move, so their warnings are left to ReplicaMoveCoordinator.
                 List<GroupMetadata> groups = catalogue.state().groupsOn(learner).stream()
                         .filter(row -> row.assignment() == null)
                         .toList();
@@ -280,8 +280,8 @@ public final class ReplicaPlacementCoordinator {
                 groupResources.timing);
         protocols.add(protocol);
         var unused = groupResources.lifecycle.stopped().thenRun(() -> protocols.remove(protocol));
-        // Give the protocol object the group's latest catalogue record. The record may have changed since the host
-        // decided to start the replica.
+        // Give the replica's membership protocol the group's latest catalogue record. The record may have changed since
+        // the host decided to start the replica.
         resources.worker.execute(() -> update(protocol));
         return protocol;
     }

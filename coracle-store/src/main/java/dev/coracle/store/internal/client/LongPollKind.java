@@ -12,8 +12,8 @@ public enum LongPollKind {
     WATCHES(12_288);
 
     /**
-     * The number of key bytes for which a long poll is charged one extra slot against the member's limit on waiting
-     * polls.
+     * Long keys make a long poll count as several polls against the member's limit on waiting polls. This is the number
+     * of key bytes per extra poll.
      */
     private static final int BYTES_PER_PLACE = 512;
 
@@ -31,7 +31,10 @@ public enum LongPollKind {
         return places;
     }
 
-    /** Returns the kind of an {@code AwaitTurn} or {@code AwaitChanges} query. */
+    /**
+     * Returns which kind of long poll a query is: a wait for a lock ({@code AwaitTurn}) or a watch
+     * ({@code AwaitChanges}).
+     */
     public static LongPollKind of(Request question) {
         return question instanceof Request.AwaitTurn ? WAITERS : WATCHES;
     }

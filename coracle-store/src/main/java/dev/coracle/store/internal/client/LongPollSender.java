@@ -43,8 +43,8 @@ public final class LongPollSender {
     static final int ROUND_PLACES = 256;
 
     /**
-     * How many more polls this process may have in flight than a member will keep waiting. A poll that contains long
-     * keys counts as several polls.
+     * The amount by which this process's limit on long polls in flight exceeds a member's limit on waiting polls. A
+     * poll that contains long keys counts as several polls.
      */
     static final int SPARE_PLACES = 768;
 

@@ -39,13 +39,16 @@ public final class StoreCallTrace {
         this.trace = trace;
     }
 
-    /** Returns this thread's current call, or null if there is none or it has ended. */
+    /**
+     * Returns the trace of the store call that this thread is working on, or null if there is none or the call has
+     * ended.
+     */
     public static @Nullable StoreCallTrace current() {
         StoreCallTrace call = inUse ? CURRENT.get() : null;
         return call == null || call.ended ? null : call;
     }
 
-    /** Sets this thread's current call, and returns the previous one. */
+    /** Sets the trace of the store call that this thread is working on, and returns the previous trace. */
     static @Nullable StoreCallTrace swap(@Nullable StoreCallTrace call) {
         if (!inUse) {
             if (call == null) {
@@ -58,7 +61,7 @@ public final class StoreCallTrace {
         return former;
     }
 
-    /** Runs the supplier with the given call, which may be null, as this thread's current call. */
+    /** Runs the supplier with the given trace, which may be null, as this thread's current trace. */
     public static <T> T within(@Nullable StoreCallTrace call, Supplier<T> work) {
         StoreCallTrace former = swap(call);
         try {

@@ -39,7 +39,10 @@ public final class StoreCallbackScheduler implements AutoCloseable {
     private final World.Worker timer;
     private final Executor steps;
 
-    /** The steps that have been scheduled but have not finished. Guarded by {@code this}, like {@link #closed}. */
+    /**
+     * The callbacks (steps) that have been scheduled but have not finished. Guarded by {@code this}, like
+     * {@link #closed}.
+     */
     private final IntrusiveList<Step> unfinished = new IntrusiveList<>();
 
     private boolean closed;
@@ -148,8 +151,8 @@ public final class StoreCallbackScheduler implements AutoCloseable {
     }
 
     /**
-     * Returns a copy of a future to which the application may add blocking callbacks. The given future must complete
-     * eventually.
+     * Returns a copy of the given future to hand to the application. Callbacks on the copy may block. The given future
+     * must complete eventually.
      */
     public <T> CompletableFuture<T> forApplication(CompletableFuture<T> future) {
         StoreResultFuture<T> copy = new StoreResultFuture<>(callbacks());

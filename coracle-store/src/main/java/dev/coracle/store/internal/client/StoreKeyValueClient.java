@@ -38,7 +38,7 @@ public final class StoreKeyValueClient implements Keys {
         this.forApplication = forApplication;
     }
 
-    /** Returns an instance for the application, whose futures allow callbacks that block. */
+    /** Returns an instance for the application. Callbacks on this instance's futures may block. */
     public static Keys forApplication(StoreRequestSender requests, WatchManager watches) {
         return new StoreKeyValueClient(requests, watches, true, requests.traces());
     }

@@ -55,7 +55,7 @@ public final class StoreRequestSender {
         return timeout;
     }
 
-    /** Returns the scheduler on which callers run the steps that follow a request. */
+    /** Returns the scheduler on which callers run their callbacks after a request completes. */
     public StoreCallbackScheduler scheduler() {
         return scheduler;
     }
@@ -217,7 +217,8 @@ public final class StoreRequestSender {
 
     /**
      * Fails a request because the store has not started. If the local member is still waiting for other initial
-     * members, the error message names them. That message comes from a failed status request.
+     * members, the error message names them. The message is obtained by requesting the member's status, which fails
+     * with it.
      */
     private void failAsNotStarted(CompletableFuture<StoreResponse> outcome) {
         CompletableFuture<?> status = cluster.member()

@@ -79,7 +79,7 @@ public final class WatchManager {
         /** The most recent long poll, which is canceled when the watch ends. */
         private volatile @Nullable CompletableFuture<StoreResponse> polled;
 
-        /** The future that {@link #ended()} returned last. Guarded by {@code this}. */
+        /** The future that {@link #ended()} most recently returned. Guarded by {@code this}. */
         private @Nullable CompletableFuture<Watch> shown;
 
         /**

@@ -20,9 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class AcquiredLockHandle implements Hold {
     /**
-     * The interval at which a release of the lock that is in progress checks whether it has timed out. A single timer
-     * for the whole timeout is not used, because it would keep this object in memory long after the release has
-     * finished.
+     * The interval at which a pending unlock checks whether it has timed out. A single timer for the whole timeout is
+     * not used, because it would keep this object in memory long after the release has finished.
      */
     private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -45,7 +44,7 @@ final class AcquiredLockHandle implements Hold {
      */
     private final CompletableFuture<String> loss = new CompletableFuture<>();
 
-    /** The future that {@link #lost()} returned last. Guarded by {@code this}. */
+    /** The future that {@link #lost()} most recently returned. Guarded by {@code this}. */
     private @Nullable CompletableFuture<Hold> lost;
 
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -131,7 +130,7 @@ final class AcquiredLockHandle implements Hold {
         return scheduler.forApplication(outcome);
     }
 
-    /** Releases the hold, and waits for the cluster's confirmation. Returns false if the hold had been lost. */
+    /** Releases the lock, and waits for the cluster's confirmation. Returns false if the lock had already been lost. */
     boolean release() {
         CompletableFuture<Boolean> withdrawn = giveUp();
         boolean held = end.join().isEmpty();

@@ -308,9 +308,9 @@ final class LockAcquisition {
     }
 
     /**
-     * Wakes all of this process's waiters that are ahead of the oldest conflicting key in the lock's queue, so that
-     * they poll the cluster concurrently. If reading that key fails, this method wakes nobody, and the waiters poll one
-     * after another instead.
+     * Wakes each local waiter that no conflicting key precedes in the lock's queue, such as readers ahead of the first
+     * writer, so that they poll the cluster concurrently. If reading the oldest conflicting key fails, this method
+     * wakes nobody, and the waiters poll one after another instead.
      */
     private void wakeGroup() {
         scheduler.whenDone(

@@ -25,7 +25,7 @@ interface LockGrantPolicy {
      */
     Span rivals();
 
-    /** Returns whether several waiters can be admitted together, as readers can. */
+    /** Returns whether several waiters can acquire the lock together, as readers can. */
     boolean admitsGroups();
 
     /**

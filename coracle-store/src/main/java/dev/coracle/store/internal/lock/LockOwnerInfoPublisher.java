@@ -34,8 +34,8 @@ final class LockOwnerInfoPublisher {
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * The maximum number of keys that one transaction writes to record when locks were acquired. A transaction can have
-     * 128 operations, and one is reserved for the key that stores the process's name.
+     * The maximum number of keys with lock acquisition times that one transaction writes. A transaction can have 128
+     * operations, and one is reserved for the key that stores the process's name.
      */
     private static final int MAX_GROUPS = 127;
 

@@ -26,7 +26,8 @@ final class LockOwnerResolver {
 
     /**
      * The length in bytes at which the description of a lock's owner is truncated. The values that Coracle writes to
-     * {@link LockOwnerKeyFormat} are always shorter, but any client can overwrite those keys with longer values.
+     * the owner's keys ({@link LockOwnerKeyFormat}) are always shorter, but any client can overwrite those keys with
+     * longer values.
      */
     private static final int MAX_VALUE_BYTES = 16 << 10;
 

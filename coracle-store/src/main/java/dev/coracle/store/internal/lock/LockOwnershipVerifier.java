@@ -53,7 +53,7 @@ final class LockOwnershipVerifier {
      */
     private volatile long informedNanos;
 
-    // Used only on the timer thread.
+    // The rounds of lock checks that have been started. Used only on the timer thread.
     private final List<CompletableFuture<?>> rounds = new ArrayList<>();
     private long nextNanos;
 

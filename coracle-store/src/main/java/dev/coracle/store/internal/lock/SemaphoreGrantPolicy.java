@@ -48,17 +48,20 @@ final class SemaphoreGrantPolicy implements LockGrantPolicy {
     private final int permits;
     private final StoreRequestSender requests;
 
-    /** The range of this semaphore's keys, whatever number of permits they specify. */
+    /**
+     * The range of all store keys with this semaphore's name. Each key also contains the number of permits that its
+     * creator assumes, and this range covers every such number.
+     */
     private final Span named;
 
-    /** The range of this semaphore's keys that specify the same number of permits as this instance. */
+    /** The range of this semaphore's store keys whose creators assume the same number of permits as this instance. */
     private final Span agreeing;
 
     private final Span holders;
     private final Span waiters;
 
     /**
-     * Creates the admission rule of a semaphore.
+     * Creates the policy that grants a semaphore's permits.
      *
      * @param name the semaphore's name, already escaped
      */

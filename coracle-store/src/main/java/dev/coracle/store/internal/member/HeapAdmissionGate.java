@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class HeapAdmissionGate {
     /**
-     * The maximum total heap cost of the writes that are admitted before every member has been asked for its heap size.
+     * The number of heap bytes that the leader lets writes use in total before it has asked every member for its heap
+     * size.
      */
     private static final long UNASKED_BYTES = 16 << 20;
 
@@ -64,8 +65,8 @@ final class HeapAdmissionGate {
     private long unaskedLimit = Long.MAX_VALUE;
 
     /**
-     * The value that {@link #admitted} had just after the last "trade" was admitted. A trade is a command that fits
-     * into a full store only because it shrinks some keys while it grows others.
+     * The running total of admitted heap bytes ({@link #admitted}) just after the last "trade" was admitted. A trade is
+     * a command that fits into a full store only because it shrinks some entries while it grows others.
      */
     private long lastTrade;
 
@@ -195,9 +196,9 @@ final class HeapAdmissionGate {
     }
 
     /**
-     * Removes old commands from the {@code pending} heap cost. {@code mark} is a value that {@link #admitted()}
-     * returned earlier. The caller guarantees that every command admitted before then has been applied or will never
-     * be.
+     * Stops counting the heap usage of old commands as {@code pending}. {@code mark} is a value that
+     * {@link #admitted()} returned earlier. The caller guarantees that every command admitted before then has been
+     * applied or will never be.
      */
     synchronized void settle(long mark) {
         pending = Math.min(pending, admitted - mark);

@@ -35,7 +35,7 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone, bool
     /** In a single-member cluster, the store's state may use at most half of the heap plus this number of bytes. */
     private static final long ALONE_EXTRA_BYTES = 36 << 20;
 
-    /** The heap that a key's deletion occupies until the history is compacted. */
+    /** The number of heap bytes that the event for a deleted key occupies until the history is compacted. */
     private static final long DELETION_BYTES = 136;
 
     /**

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HostedStoreService implements GroupService<Request, StoreResponse, StoreStateMachine> {
     /**
-     * The name of the store's group and of its type. It equals the name of the cluster kind, by which clients find the
-     * group.
+     * The name of the store's group and of its type. Clients find the group by this name, which is also the kind of
+     * application that a store's cluster reports.
      */
     public static final String GROUP = "store";
 

@@ -54,8 +54,8 @@ final class KeyChangeWaiters {
     private long nextId;
 
     /**
-     * The latest store state that this object has processed. All waits that the events up to this state affect have
-     * already been ended.
+     * The latest store state that this object has processed. Every query that was waiting for one of its changes has
+     * already been woken.
      */
     private StoreState state;
 
@@ -98,7 +98,7 @@ final class KeyChangeWaiters {
         return all.remove(wait);
     }
 
-    /** Advances to the next state, and ends the waits that its events affect. */
+    /** Advances to the store's next state, and wakes the queries that wait for a change to any of the changed keys. */
     synchronized void advance(StoreState next, List<Event> events) {
         for (int i = 0; i < events.size() && !all.isEmpty(); i++) {
             Event event = events.get(i);

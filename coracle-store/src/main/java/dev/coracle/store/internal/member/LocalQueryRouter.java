@@ -60,7 +60,7 @@ final class LocalQueryRouter {
      */
     private volatile boolean doubted;
 
-    /** The current probe, or null. Used only on the ticker thread. */
+    /** The latest read that tests whether this member is lagging, or null. Used only on the ticker thread. */
     private @Nullable Probe probe;
 
     LocalQueryRouter(Raft<Request, StoreResponse, ?> raft, StoreStateMachine machine, World world) {
@@ -142,7 +142,7 @@ final class LocalQueryRouter {
 
     /**
      * Tests with a linearizable read whether the member is lagging. The test runs only if the member was lagging, is
-     * suspected of it, or has waiting long polls.
+     * suspected of lagging, or has waiting long polls.
      */
     void tick(long nowNanos) {
         Probe last = probe;

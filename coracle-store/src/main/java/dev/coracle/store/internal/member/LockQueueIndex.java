@@ -31,7 +31,7 @@ public final class LockQueueIndex {
     /** The maximum total number of indexed keys. Each takes 64 bytes. */
     private static final int MAX_KEYS = 65_536;
 
-    /** The sweep interval. An index that was not used between two sweeps is dropped. */
+    /** The interval between cleanups. A lock queue's index is dropped if it was not used between two cleanups. */
     private static final long SWEEP_NANOS = TimeUnit.SECONDS.toNanos(15);
 
     private record Place(long createRevision, ByteString key) {

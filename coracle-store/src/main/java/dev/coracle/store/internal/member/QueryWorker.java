@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * completes by its deadline, even if its steps throw. Thread-safe.
  */
 final class QueryWorker {
-    /** The number of tasks queued for the worker at which new queries are refused. */
+    /** New queries are refused once this many tasks are queued for the worker. */
     static final int MAX_QUEUED = 16_384;
 
     private final String kind;
@@ -110,8 +110,8 @@ final class QueryWorker {
     }
 
     /**
-     * Ends the waits and fails the queries whose time has expired. If this method throws, the next call continues the
-     * work.
+     * Handles timeouts: wakes the queries that have waited long enough for a key change, and fails those whose deadline
+     * has passed. If this method throws, the next call continues the work.
      */
     void expire() {
         long nowNanos = now();

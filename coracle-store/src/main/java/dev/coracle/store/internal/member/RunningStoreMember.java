@@ -35,7 +35,7 @@ public final class RunningStoreMember implements StoreConnection {
     private final LocalWriteLimiter ownWrites;
     private final LocalQueryRouter ownQuestions;
 
-    // Used only on the ticker thread.
+    // Whether this member was the leader at the last periodic check. Used only on the ticker thread.
     private boolean leads;
     private long leadsSinceNanos;
     private CompletableFuture<?> duty = CompletableFuture.completedFuture(true);

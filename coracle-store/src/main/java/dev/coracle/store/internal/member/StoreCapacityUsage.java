@@ -65,8 +65,8 @@ record StoreCapacityUsage(StoreState state, @Nullable HeapBudget tightest, boole
         if (tightest.usedBytes(state) >= NEARLY * tightest.limitBytes()) {
             warnings.add((isHeapFull() ? StoreErrorMessagePrefix.FULL.words() : NEARLY_FULL) + ofHeap(tightest, state));
         } else if (limit != StoreLimits.DEFAULTS.liveBytes() && limit > tightest.limitBytes()) {
-            // The configured size limit is too large for the heap. The default limit causes no such warning and is only
-            // logged, because a small store on a small heap is fine.
+            // Warn that the configured size limit is too large for the heap. If the default limit is too large, that is
+            // only logged, because a small store on a small heap is fine.
             warnings.add(ofLimit(tightest, limit));
         }
         return warnings;

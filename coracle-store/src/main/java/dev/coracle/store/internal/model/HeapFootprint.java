@@ -34,7 +34,10 @@ public record HeapFootprint(long narrow, long wide, long padding) {
      */
     private static final HeapFootprint PLACE = objects(28, 38);
 
-    /** The size of a {@link KeyTree} node with {@link #USUAL_ITEMS} items, excluding its key and hint arrays. */
+    /**
+     * The size of a {@link KeyTree} node with {@link #USUAL_ITEMS} items, excluding its arrays of keys and search
+     * hints.
+     */
     private static final HeapFootprint NODE = objects(160, 272);
 
     /**
@@ -48,7 +51,7 @@ public record HeapFootprint(long narrow, long wide, long padding) {
     private static final HeapFootprint KEY_VALUE = objects(56, 64);
     private static final HeapFootprint BYTE_STRING = objects(24, 24);
 
-    /** The size of an event, including the references to it from its revision and an {@link WatchEventIndex}. */
+    /** The size of an event, including the references to it from its revision and a {@link WatchEventIndex}. */
     private static final HeapFootprint EVENT = objects(36, 56);
 
     /**

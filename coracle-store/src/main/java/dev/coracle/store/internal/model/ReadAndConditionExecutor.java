@@ -15,7 +15,7 @@ import java.util.PriorityQueue;
 
 /** Evaluates the reads and conditions of one request, and enforces limits on its work and on the size of its reply. */
 public final class ReadAndConditionExecutor {
-    /** The maximum size of the entries in a reply that must fit in a network frame. */
+    /** The maximum total size of the entries in a reply that is sent to another process as one message. */
     static final long MAX_RESULT_BYTES = 8 << 20;
 
     /**
@@ -27,7 +27,7 @@ public final class ReadAndConditionExecutor {
     /** The maximum number of keys that one request may examine. */
     private static final long MAX_VISITS = 2_000_000;
 
-    /** Comparing this many bytes of values counts as examining one more key. */
+    /** The number of compared value bytes that count as one key toward a request's limit on examined keys. */
     private static final int BYTES_PER_VISIT = 256;
 
     /** An upper bound on an entry's size in a reply, excluding its key and value. */

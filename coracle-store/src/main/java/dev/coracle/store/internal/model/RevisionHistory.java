@@ -26,7 +26,7 @@ public final class RevisionHistory {
     private static final int EVENT_OVERHEAD_BYTES = 600;
 
     /**
-     * The interval, in events, at which a revision permanently stores its tree of keys and values. The trees of the
+     * The number of events between two revisions that permanently store their tree of keys and values. The trees of the
      * other revisions are rebuilt on demand.
      */
     private static final int EVENTS_PER_KEPT_TREE = 4096;
@@ -116,7 +116,7 @@ public final class RevisionHistory {
 
     private final Keyspace newestKeys;
 
-    /** The number of events since the last revision that was appended with its key tree. */
+    /** The number of events since the last revision that stored its tree of keys and values when it was appended. */
     private final int eventsSinceTree;
 
     private RevisionHistory(
@@ -215,8 +215,8 @@ public final class RevisionHistory {
     }
 
     /**
-     * Returns a rough upper bound on the heap that a reference to {@code earlier}, an older version of this history,
-     * keeps from being freed. That heap holds the revisions that have been dropped since.
+     * Returns a rough upper bound on the heap usage of the revisions that {@code earlier}, an older version of this
+     * history, has but this one has dropped. They cannot be freed while the older version is referenced.
      */
     public long droppedSince(RevisionHistory earlier) {
         long dropped = revisions[0].sum().minus(earlier.revisions[0].sum()).atMost();

@@ -11,7 +11,7 @@ import java.util.List;
  */
 public final class WatchHistoryScan {
     /**
-     * The lag, in revisions, up to which a watch examines the events directly. This avoids building an
+     * The lag, in revisions, up to which a watch examines the events directly. This avoids building a
      * {@link WatchEventIndex} for watches that are nearly up to date.
      */
     private static final int NEAR_REVISIONS = 32;

@@ -73,8 +73,8 @@ final class RequestCodec implements Codec.Leveled<Request> {
         } else if (command instanceof Request.Compact compact) {
             return new StoreMessageEnvelope(COMPACT, compact.revision());
         } else if (command instanceof Request.Begin begin) {
-            // StoreRevisionLimiter in the framework module also writes and parses the BEGIN command. If you change this
-            // encoding, change that class too.
+            // PostRestoreRevisionEntryBuilder in the framework module also writes and parses the BEGIN command. If you
+            // change this encoding, change that class too.
             return new StoreMessageEnvelope(BEGIN, begin.clusterId());
         } else if (command instanceof Request.SetLimits change) {
             return new StoreMessageEnvelope(

@@ -72,7 +72,7 @@ final class StoreRequestSchema {
     private static final class Message {
         final String name;
 
-        /** The field declarations, in ascending order of format level. */
+        /** The field declarations, in ascending order of data format version. */
         final List<Field> fields = new ArrayList<>();
 
         private @Nullable Slot[] byNumber = {};
@@ -108,7 +108,10 @@ final class StoreRequestSchema {
     private final Map<Long, Message> requests = new LinkedHashMap<>();
     private int highestLevel;
 
-    /** Starts a format level. The following calls add their fields at that level. */
+    /**
+     * Starts the definitions of a data format version (level). Fields that are added after this call belong to that
+     * version.
+     */
     StoreRequestSchema level(int level) {
         Check.that(level > highestLevel, "level %d follows %d", level, highestLevel);
         highestLevel = level;
@@ -147,8 +150,8 @@ final class StoreRequestSchema {
     }
 
     /**
-     * Scans an encoded request for its format level and for unknown fields. Never throws, so it cannot stop a member
-     * that applies the request.
+     * Scans an encoded request for the data format version that it needs, and for unknown fields. Never throws, so it
+     * cannot stop a member that applies the request.
      */
     Found scan(long kind, byte[] bytes) {
         Message request = requests.get(kind);
