@@ -83,9 +83,9 @@ public final class AgentRunner implements AutoCloseable {
     private volatile boolean closed;
 
     /**
-     * The shortest idle time that the worker has requested at the end of a {@link #help} call. {@link #planSleep} uses
-     * it to limit the next sleep of this runner's thread, and then resets it. Accessed only by the thread that is
-     * running the worker.
+     * The shortest sleep that the worker has asked for after other threads ran it through {@link #help}.
+     * {@link #planSleep} limits the next sleep of this runner's thread to this time, and then resets the field.
+     * Accessed only by the thread that is running the worker.
      */
     private long restNanos = Long.MAX_VALUE;
 
@@ -200,9 +200,9 @@ public final class AgentRunner implements AutoCloseable {
     /**
      * Returns how long this runner's thread should sleep: at most until the worker next needs to run.
      *
-     * <p>The sleep is also no longer than the shortest idle time that the worker requested after recent {@link #help}
-     * calls. The worker will probably request a similar time after the next {@code help} call. If this runner's thread
-     * wakes up within that time anyway, the caller of {@code help} need not wake it.
+     * <p>Meanwhile, another thread may run the worker through {@link #help}, and the worker may then set an earlier
+     * timer. That thread would have to wake this one. To make that rare, sleep no longer than the shortest timer that
+     * was set in recent {@code help} calls.
      */
     private long planSleep() {
         long now = clock.nanoTime();
@@ -250,8 +250,8 @@ public final class AgentRunner implements AutoCloseable {
     }
 
     /**
-     * Ensures that the worker checks for work again, and wakes its thread if that sleeps. Any thread may call this
-     * after it has queued work.
+     * Ensures that the worker checks for work again, and wakes its thread if necessary. Any thread may call this after
+     * it has queued work.
      */
     public void wake() {
         // The caller has just queued work, and the queues use only release writes. Without a full fence, the read of

@@ -116,8 +116,8 @@ public interface Disk {
 
     /**
      * Syncs the parent of a directory if the directory is empty. An empty directory may have been created by a
-     * {@link #createDurably} call that crashed before it could sync. Higher ancestors need no sync, because that method
-     * syncs each directory before it creates the next.
+     * {@link #createDurably} call that crashed before it could sync. Higher ancestors need no sync, because
+     * {@code createDurably} syncs each directory before it creates the next.
      */
     private void syncIfLeftBehind(Path directory) {
         Path parent = directory.getParent();

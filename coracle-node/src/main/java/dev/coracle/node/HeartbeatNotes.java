@@ -38,12 +38,11 @@ public interface HeartbeatNotes {
     void received(long from, byte[] note);
 
     /**
-     * Returns the highest commit index that the application has found in the heartbeat attachments passed to
-     * {@link #received}. The default implementation returns 0.
+     * Returns the leader's highest known commit index, if the application attaches that index to heartbeats and reads
+     * it in {@link #received}. The default implementation returns 0.
      *
      * <p>A follower uses this index to detect that it is lagging, and then reports itself as not ready. A follower
-     * normally learns the leader's commit index from append messages, but gets no append messages while it waits for a
-     * snapshot.
+     * normally learns the leader's commit index from append messages, but gets none while it waits for a snapshot.
      */
     default long knownCommit() {
         return 0;

@@ -60,7 +60,7 @@ public interface LogStore extends AutoCloseable {
     List<Entry> read(long group, long low, long high, long maxSize) throws StorageException;
 
     /**
-     * Returns the lowest index such that the entries from that index up to {@code high} (exclusive) fit into roughly
+     * Returns the first index of the longest range of entries that ends just before {@code high} and fits into roughly
      * {@code bytes} bytes on disk. The result is never less than {@code low}. Any thread may call this.
      */
     long lowestWithin(long group, long low, long high, long bytes);

@@ -416,7 +416,7 @@ public final class NodeConfig implements Cloneable {
 
         /**
          * Aligns this node's ticks to the clock. Each tick occurs at a multiple of {@link #tickNanos} plus this
-         * fraction of a tick. Nodes in one process that have the same phase tick simultaneously, so their heartbeats
+         * fraction of a tick. Nodes in one process that use the same fraction tick simultaneously, so their heartbeats
          * can be sent in one network frame. The value must be at least 0 and less than 1. By default, ticks are counted
          * from the node's start.
          */

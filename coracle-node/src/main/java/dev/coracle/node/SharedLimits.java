@@ -35,8 +35,8 @@ public final class SharedLimits {
                 new ByteBudget(maxPendingBytes),
                 new ByteBudget(heap / 16),
                 new ByteBudget(heap / 32),
-                // The budget for uncommitted entries. It equals the budget for unfinished requests, so requests usually
-                // time out before it is used up.
+                // The memory limit for uncommitted entries. It is as large as the limit for unfinished requests, so it
+                // is usually reached only after requests have timed out and left their entries uncommitted.
                 new ByteBudget(maxPendingBytes),
                 new ByteBudget(heap / 32),
                 new ByteBudget(heap / 16),

@@ -78,9 +78,9 @@ public interface SnapshotStore {
     default void delete(long group, EntryId id) throws StorageException {}
 
     /**
-     * Checks whether the store needs the node to take a new snapshot to free disk space, and clears that request. A
-     * store makes the request if an incoming snapshot does not fit on the disk, and replacing the node's current
-     * snapshot would free space. The node's event loop calls this method, so it must not block.
+     * Returns true, once per request, if the store wants the node to take a new snapshot to free disk space. A store
+     * asks for that if an incoming snapshot does not fit on the disk, and replacing the node's current snapshot would
+     * free space. The node's event loop calls this method, so it must not block.
      */
     default boolean takeDemandForRoom(long group) {
         return false;

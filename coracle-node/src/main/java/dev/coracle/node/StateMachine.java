@@ -67,9 +67,9 @@ public interface StateMachine {
     default void configurationChanged(long index, ConfChangeV2 change, ConfState configuration) {}
 
     /**
-     * Returns true if the state machine allows a snapshot to be taken now, as it does by default. After true, the node
-     * calls {@link #snapshot} unless it stops first. After false, the node asks again later. The event loop's thread
-     * calls this, so it must be thread-safe and must not block.
+     * Returns true if the state machine allows a snapshot to be taken now, as it does by default. If the result is
+     * true, the node calls {@link #snapshot} unless it stops first. Otherwise the node asks again later. The event
+     * loop's thread calls this, so it must be thread-safe and must not block.
      */
     default boolean reserveSnapshot() {
         return true;

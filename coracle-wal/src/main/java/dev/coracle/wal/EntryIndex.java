@@ -264,7 +264,7 @@ final class EntryIndex {
         private final List<Entry> found = new ArrayList<>();
 
         /**
-         * The entries read since the scan passed a position that the index stores. Entries that a later record has
+         * The entries read since the scan last passed an indexed file position. Entries that a later record has
          * overwritten are removed.
          */
         private final List<Entry> current = new ArrayList<>();

@@ -65,7 +65,10 @@ final class LogReplay {
             return terms.lastIndex();
         }
 
-        /** Returns the term of an entry or of the base index, or 0 if it is unknown. */
+        /**
+         * Returns the term at a log index, which may be the index just before the first entry. Returns 0 if the term is
+         * unknown.
+         */
         long term(long index) {
             return terms.term(index);
         }

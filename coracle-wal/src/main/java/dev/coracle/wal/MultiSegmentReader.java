@@ -49,8 +49,8 @@ final class MultiSegmentReader {
     private final @Nullable LastSyncedPosition mark;
 
     /**
-     * The index in {@code segments} of the segment that contains the recorded position of the last sync. The value is
-     * {@code segments.size()} if that segment is missing but would be the next one, and -1 if it is missing otherwise.
+     * The position in {@code segments} of the segment in which the last recorded sync ended. If that segment is
+     * missing, the value is {@code segments.size()} if it would directly follow the last segment, and -1 otherwise.
      */
     private final int markedSegment;
 

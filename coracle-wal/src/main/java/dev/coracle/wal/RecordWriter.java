@@ -76,10 +76,13 @@ final class RecordWriter {
      */
     private final byte[] chunk = new byte[CHUNK_BYTES + EntryHeaderWriter.TWO_WORDS];
 
-    /** The number of bytes in use in {@link #chunk}. */
+    /** The number of bytes in use in {@link #chunk}, the array in which records are assembled. */
     private int length;
 
-    /** The finished records that have been copied out of {@link #chunk} but not yet written to the file. */
+    /**
+     * The finished records that have been copied out of the staging array ({@link #chunk}) but not yet written to the
+     * file.
+     */
     private ByteBuffer buffer = ByteBuffer.allocateDirect(FIRST_CAPACITY);
 
     private DiskFile file;
@@ -87,7 +90,7 @@ final class RecordWriter {
     /** The file offset up to which the space after the last record is known to contain zeros. */
     private long zerosEnd;
 
-    /** The file offset at which the contents of {@link #chunk} will be written. */
+    /** The file offset at which the contents of the staging array ({@link #chunk}) will be written. */
     private long position;
 
     private long records;
@@ -230,7 +233,7 @@ final class RecordWriter {
         return Varints.put(target, offset + TAG_BYTES, context.length);
     }
 
-    /** Adds the record header and padding around an entry that is already in the chunk. */
+    /** Adds the record header and padding around an entry that is already in the staging array ({@code chunk}). */
     private void finishEntry(int at, int size) {
         long value = Integer.toUnsignedLong(checksum.value());
         int shorter = LONGEST_CHECKSUM - Varints.size(value);
@@ -278,7 +281,7 @@ final class RecordWriter {
 
     // ---- helpers for all record types
 
-    /** Writes a record's length word, and returns the number of padding bytes that the record needs. */
+    /** Writes a record's 64-bit length field, and returns the number of padding bytes that the record needs. */
     private int putLength(long recordBytes) {
         int padding = (int) -recordBytes & ALIGNMENT - 1;
         SegmentReader.LONGS.set(
@@ -332,7 +335,10 @@ final class RecordWriter {
 
     // ---- moving bytes from the chunk array to the write buffer
 
-    /** Ensures that the chunk has space for {@code count} bytes, which must not exceed its capacity. */
+    /**
+     * Ensures that the staging array ({@code chunk}) has space for {@code count} bytes, which must not exceed its
+     * capacity.
+     */
     private void reserve(int count) throws IOException {
         if (count > CHUNK_BYTES - length) {
             spill();
@@ -341,8 +347,8 @@ final class RecordWriter {
 
     private void spill() throws IOException {
         putIntoBuffer(chunk, length);
-        // Clear the chunk only after the copy has succeeded. The copy may fail to allocate a larger buffer, and the
-        // chunk's records must not be lost in that case.
+        // Clear the staging array only after its records have been copied to the write buffer. Growing that buffer may
+        // fail, and the records must not be lost in that case.
         length = 0;
     }
 

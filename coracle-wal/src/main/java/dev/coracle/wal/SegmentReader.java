@@ -246,8 +246,8 @@ final class SegmentReader {
     }
 
     /**
-     * Positions the reader after the record that {@link #findProvenRecord} found, so that it reads the second record of
-     * the pair next.
+     * Resumes reading after a damaged part of the file, at the second of the two intact records that
+     * {@link #findProvenRecord} found.
      */
     void goBehindProven(long position) throws IOException {
         Check.that(parse(position), "no record at offset %d", position);

@@ -78,7 +78,10 @@ public final class WalContents implements Closeable {
      */
     private @Nullable Interrupted interrupted;
 
-    /** The record number and index of an uncommitted snapshot, and the state of the log before it. */
+    /**
+     * The log's state before a leader's snapshot replaced it, kept in case the snapshot is never committed. The first
+     * two components are the snapshot's record number and log index.
+     */
     private record Interrupted(long record, long index, TreeMap<Long, Long> terms, long first, long last) {}
 
     private WalContents(Disk disk, WalLocation location) throws StorageException {

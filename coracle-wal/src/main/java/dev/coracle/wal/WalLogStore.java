@@ -218,7 +218,7 @@ public final class WalLogStore implements LogStore {
             return places.read(low, high, maxSize);
         } catch (IOException e) {
             if (!places.reaches(low)) {
-                // The entry's segment was released and closed during the read.
+                // The entry's segment file was closed during the read, because log compaction has made it obsolete.
                 return List.of();
             }
             throw StorageExceptionFactory.failed("read", directory, e);

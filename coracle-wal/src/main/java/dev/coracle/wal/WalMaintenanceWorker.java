@@ -29,8 +29,8 @@ final class WalMaintenanceWorker implements Agent {
     private static final Logger LOG = LoggerFactory.getLogger(WalMaintenanceWorker.class);
 
     /**
-     * The number of bytes written and synced per step. It is small, because the log's own syncs may have to wait for
-     * it.
+     * The number of bytes written and synced at a time when a segment is preallocated. It is small, because the log's
+     * own syncs may have to wait for it.
      */
     private static final int CHUNK_BYTES = 256 << 10;
 
@@ -76,10 +76,13 @@ final class WalMaintenanceWorker implements Agent {
 
     private @Nullable Spare filling;
 
-    /** The number of bytes of {@link #filling} that have been zeroed. */
+    /** The number of bytes that have been zeroed so far in the segment file that is being preallocated. */
     private long filled;
 
-    /** The target length of {@link #filling}, which exceeds the segment size if a reused file was already longer. */
+    /**
+     * The target length of the segment file that is being preallocated. It exceeds the configured segment size if a
+     * reused file was already longer.
+     */
     private long wanted;
 
     /** The disk space, in bytes, that has been preallocated so far for the next segment file. */

@@ -19,7 +19,7 @@ public final class WalRepair {
     /** The name of the file in a data directory that records the node's ID and its cluster. */
     private static final String IDENTITY = "cluster";
 
-    /** The parts of a data directory that may be links or mount points. */
+    /** The subdirectories of a data directory that may be links or mount points. */
     private static final List<String> PARTS = List.of("wal", "snap", "checkpoints", "state", "log", "groups");
 
     private static final String SUFFIX = ".wiped-";

@@ -47,8 +47,9 @@ public final class SharedNodeWorkers {
     }
 
     /**
-     * Overrides the overload detection for nodes that are added after this call. A simulation needs this because
-     * overload is normally detected from elapsed time, and simulated work takes no time.
+     * Makes nodes that are added after this call use the given condition to decide whether their shared thread is
+     * overloaded. A simulation needs this because overload is normally detected from elapsed time, and simulated work
+     * takes no time.
      */
     public void simulateOverload(BooleanSupplier condition) {
         isOverloaded = condition;
@@ -166,7 +167,7 @@ public final class SharedNodeWorkers {
         }
 
         /**
-         * Releases the views of the state that the state machine captured for snapshots that were never written. Call
+         * Closes the point-in-time views of the state machine that are still waiting to be written as snapshots. Call
          * this after {@link #leaveRounds}. It may block.
          */
         void closeViews() {

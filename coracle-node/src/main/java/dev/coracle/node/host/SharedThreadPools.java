@@ -37,13 +37,13 @@ public final class SharedThreadPools implements AutoCloseable {
      */
     public enum Kind {
         /**
-         * The pool for state machines, listeners and codecs. It can grow large, because all shards of a type may block
-         * concurrently, for example on one database.
+         * The pool for state machines, listeners and codecs. It can grow large, because the state machines of many Raft
+         * groups may block concurrently, for example on one database.
          */
         APPLY(Math.min(8, Runtime.getRuntime().availableProcessors()), MAX_THREADS),
         /**
-         * The pool for slow work: writing snapshots, reading old entries, log maintenance helpers, background workers,
-         * and stopping replicas.
+         * The pool for slow work: writing snapshots, reading old entries, parallel file writes for log compaction,
+         * background workers, and stopping replicas.
          */
         SLOW(3, MAX_THREADS),
         /**
@@ -52,9 +52,9 @@ public final class SharedThreadPools implements AutoCloseable {
          */
         RESERVED(2, 64),
         /**
-         * The pool that runs codecs and command validation for Raft groups that have a dedicated apply thread. In
-         * {@code APPLY}, this work could wait for other groups' state machines. In {@code RESERVED}, it could delay
-         * timers.
+         * The pool that runs codecs and command validation for Raft groups that have a dedicated apply thread. On the
+         * {@code APPLY} pool, other groups' state machines could delay this work. On the {@code RESERVED} pool, this
+         * work could delay timers.
          */
         CODEC(2, MAX_THREADS),
 
@@ -211,7 +211,8 @@ public final class SharedThreadPools implements AutoCloseable {
         private final Handle snapshotWriter;
         private final Handle entryReader;
 
-        // Exactly one of ownApplier and pooledApplier is non-null.
+        // The state machine runs either on its own thread (ownApplier) or on a shared pool (pooledApplier). The other
+        // field is null.
         private final @Nullable AgentRunner ownApplier;
         private final @Nullable Handle pooledApplier;
 

@@ -1,4 +1,7 @@
-/** Runs the many nodes of a host on few threads. The package is exported only to Coracle's own modules, and is not API. */
+/**
+ * Runs many Raft nodes in one process on a few shared threads. The package is exported only to Coracle's own modules,
+ * and is not API.
+ */
 @NullMarked
 package dev.coracle.node.host;
 

@@ -21,8 +21,8 @@ public enum Phrase {
     NO_LEADER("it knows no leader"),
 
     /**
-     * The start of a host's warning that the cluster of hosts has no leader, but that the host's groups are still
-     * serving requests.
+     * The start of a host's warning that the Raft group which manages all hosts has no leader, while the host's other
+     * groups still serve requests.
      */
     GROUPS_SERVE_ALONE("it knows no leader of the hosts, but its groups serve"),
 
@@ -36,15 +36,15 @@ public enum Phrase {
     REPLICA_WARNS(" warns: "),
 
     /**
-     * Replaces {@link #HANGS} when a host's status includes a replica's warning, so that the host does not seem to
-     * hang.
+     * Replaces {@link #HANGS} when a host's status quotes a replica's warning. Otherwise, tools that search for that
+     * phrase would conclude that the host itself hangs.
      */
     REPLICA_HANGS(" hangs; "),
 
     /** Ends a host's warning that says how many further replicas have warnings that are not listed. */
     MORE_REPLICAS_WARN(" more replicas have warnings"),
 
-    /** The problem text for a host that does not respond to the planner that places replicas on hosts. */
+    /** Describes a host that does not respond, in a report on replica placement. */
     HOST_SILENT("it does not answer"),
 
     /** Occurs in the error message if moving all replicas off a host (draining it) has timed out. */
@@ -63,12 +63,13 @@ public enum Phrase {
     CALLER_EXPECTS("the caller expects "),
 
     /**
-     * The start of the description of a cluster of multi-group hosts, in the error message for a caller that expected
-     * another kind of cluster.
+     * Names a cluster of multi-group hosts, in the error for a caller that has connected to the wrong kind of cluster.
      */
     HOST_KIND("a RaftHost"),
 
-    /** Occurs in the error message if a host is too old to support a request about replica placement. */
+    /**
+     * Occurs in the error message if a host's Coracle version is too old to support a request about replica placement.
+     */
     OLDER_HOST("runs an older Coracle");
 
     private final String words;

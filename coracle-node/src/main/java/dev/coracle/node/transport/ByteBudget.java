@@ -34,15 +34,15 @@ public final class ByteBudget {
     // The following fields are guarded by this object's lock.
     private long size;
 
-    /** The total number of bytes that all shares have acquired. */
+    /** The total number of bytes that all Raft groups have acquired. */
     private long used;
 
     /** The number of bytes that hung Raft groups hold and cannot release. They are included in {@link #used}. */
     private long hanging;
 
     /**
-     * The shares that are waiting to be woken when memory becomes free, oldest first. Only shares that hold no memory
-     * wait here. Any other share needs no wake-up, because its owner retries whenever it releases memory.
+     * The shares (one per Raft group) that are waiting for free memory, oldest first. A group waits here only if it
+     * holds no memory. Other groups need no wake-up, because they retry whenever they release memory.
      */
     private final ArrayDeque<Share> waiting = new ArrayDeque<>();
 
@@ -74,7 +74,7 @@ public final class ByteBudget {
         return new Share(this, wake);
     }
 
-    /** Returns the bytes that all shares hold. */
+    /** Returns the number of bytes that all Raft groups together have acquired from this budget. */
     public synchronized long used() {
         return used;
     }
@@ -178,8 +178,8 @@ public final class ByteBudget {
     }
 
     /**
-     * Reserves free memory for each waiting share, and then wakes that share. Reserving first prevents another share
-     * from taking the memory in between.
+     * Reserves free memory for each waiting Raft group, and then wakes that group. Reserving first prevents another
+     * group from taking the memory in between.
      */
     private void serveWaiting() {
         for (Share next = reserveForNext(); next != null; next = reserveForNext()) {
@@ -212,14 +212,14 @@ public final class ByteBudget {
         private long held;
 
         /**
-         * The bytes that the budget has set aside for this share after it had to wait, and that its owner has not
+         * The bytes that were set aside for this share's Raft group while it waited for memory, and that it has not
          * acquired yet. They are included in {@link #held}.
          */
         private long reserved;
 
         /**
-         * The number of bytes that the owner is waiting for. It is positive exactly while this share is in the budget's
-         * wait queue.
+         * The number of bytes that this share's Raft group is waiting for. It is positive exactly while this share is
+         * in the budget's wait queue.
          */
         private long wanted;
 
@@ -295,7 +295,7 @@ public final class ByteBudget {
             }
         }
 
-        /** Sets whether this share's owner is hanging, and so cannot release its bytes. */
+        /** Sets whether the Raft group that owns this share is hung, and so cannot release its memory. */
         public void setHanging(boolean value) {
             if (budget != null) {
                 budget.setHanging(this, value);

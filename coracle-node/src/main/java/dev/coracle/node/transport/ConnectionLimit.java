@@ -21,8 +21,8 @@ public final class ConnectionLimit implements AutoCloseable {
     private static final AtomicInteger OPEN_PORTS = new AtomicInteger();
 
     /**
-     * The minimum number of cluster member connections that a port admits. The actual maximum is the larger of this
-     * number and a sixth of the port's connection limit.
+     * The lowest possible limit on connections from cluster members. The actual limit is a sixth of the port's limit on
+     * all connections, or this number if it is larger.
      */
     private static final int MIN_MEMBERS = 32;
 
@@ -155,7 +155,7 @@ public final class ConnectionLimit implements AutoCloseable {
             this.evict = evict;
         }
 
-        /** Records that the remote side has started to speak the port's protocol. */
+        /** Records that the remote side has sent the first bytes of a protocol that this port supports. */
         public void spoke() {
             synchronized (ConnectionLimit.this) {
                 if (state == silent) {

@@ -75,8 +75,8 @@ public final class FlushBatcher {
      */
     private static volatile boolean busy;
 
-    // The flushes that have been deferred and have not run yet. Guarded by this. An instance that uses the timer
-    // ("watched") adds itself to WAITING when this set becomes non-empty, and removes itself when the set is empty.
+    // The flushes that have been deferred and have not run yet. Guarded by this. If this batch uses the timer for
+    // overdue flushes, it is registered in WAITING while this set is non-empty.
     private final Set<Flush> deferred = new LinkedHashSet<>();
 
     /** How many times the timer for overdue flushes has fired since the oldest flush in {@code deferred} was added. */
@@ -186,8 +186,7 @@ public final class FlushBatcher {
 
     /**
      * Defers a flush like {@link #defer}, but also works while {@link #run} is already running the deferred flushes.
-     * The given flush is then queued behind the remaining ones. If several of those request the same flush, it runs
-     * only once.
+     * The given flush is then queued behind the remaining ones. It runs only once, even if several of them defer it.
      */
     public static boolean deferBehindOthers(Flush flush) {
         FlushBatcher burst = CURRENT.get();

@@ -28,8 +28,8 @@ public final class GrpcClient implements AutoCloseable {
     private final long clusterId;
 
     /**
-     * The part of a host's limit on in-flight requests that this client may use. Null unless this client belongs to one
-     * of the Raft groups on a multi-group host.
+     * This client's share of the process's limit on in-flight requests. Null unless the client belongs to one of
+     * several Raft groups that share a transport.
      */
     private final @Nullable GroupRequestQuota share;
 
@@ -136,8 +136,9 @@ public final class GrpcClient implements AutoCloseable {
     }
 
     /**
-     * Makes the futures of {@link #callInBundle} complete on the thread that reads the socket, which saves a thread
-     * handoff. Their callbacks must then never block. The setting applies to all clients of the same transport.
+     * Makes the futures of batched requests ({@link #callInBundle}) complete on the thread that reads the socket, which
+     * saves a thread handoff. Their callbacks must then never block. The setting applies to all clients of the same
+     * transport.
      */
     public void completeBundlesInline() {
         calls.completeBundlesInline();

@@ -65,8 +65,9 @@ import org.slf4j.LoggerFactory;
  * <p>All queues are bounded. When the queue for a slow peer is full, messages are dropped and the peer is reported as
  * unreachable once. Reading from a fast peer pauses while the node cannot accept more.
  *
- * <p>On a {@linkplain GrpcTransportConfig.Builder#host host}, this is the root group's transport, and it also carries
- * all {@linkplain #attach attached} groups over the same connections. Messages are then sent only by {@link #flushAll}.
+ * <p>On a {@linkplain GrpcTransportConfig.Builder#host host}, which runs many Raft groups, this transport belongs to
+ * the group that manages the hosts (the root group). It also carries all {@linkplain #attach attached} groups over the
+ * same connections. Messages are then sent only by {@link #flushAll}.
  */
 public final class GrpcTransport implements Transport {
     private static final Logger LOG = LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
@@ -315,8 +316,8 @@ public final class GrpcTransport implements Transport {
     }
 
     /**
-     * Sends the queued messages. On a host, this does nothing, because all groups are flushed together by
-     * {@link #flushAll}.
+     * Sends the queued messages. In a process with many Raft groups (a host), this does nothing, because all groups are
+     * flushed together by {@link #flushAll}.
      */
     @Override
     public void flush() {
@@ -326,7 +327,8 @@ public final class GrpcTransport implements Transport {
     }
 
     /**
-     * Sends the queued messages of all groups, as one frame per peer. On a host, this may be called from any thread.
+     * Sends the queued messages of all groups, as one frame per peer. On a multi-group host, this may be called from
+     * any thread.
      */
     public void flushAll() {
         for (PeerLink link = dirty.poll(); link != null; link = dirty.poll()) {

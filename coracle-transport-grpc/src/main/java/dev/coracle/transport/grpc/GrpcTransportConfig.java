@@ -67,9 +67,9 @@ public final class GrpcTransportConfig implements Cloneable {
         }
 
         /**
-         * Sets whether this node is a multi-group host, to whose transport further groups can be
-         * {@linkplain GrpcTransport#attach attached}. The default is false. A host must have an ID below 2^32, group ID
-         * 0 and the native dialect. Its groups share all limits.
+         * Sets whether this node is a multi-group host, which lets further Raft groups
+         * {@linkplain GrpcTransport#attach share its transport}. The default is false. A host must have an ID below
+         * 2^32, group ID 0 and the native dialect. Its groups share all limits.
          */
         public Builder host(boolean value) {
             settings.host = value;

@@ -56,7 +56,7 @@ public record Handshake(
         this(version, clusterId, group, node, incarnation, receiver, address, starts, "");
     }
 
-    /** Creates a handshake without a start history, cluster name or cluster kind. */
+    /** Creates a handshake without the IDs of recent process starts, a cluster name or a cluster kind. */
     public Handshake(
             int version, long clusterId, long group, long node, long incarnation, long receiver, String address) {
         this(version, clusterId, group, node, incarnation, receiver, address, List.of());

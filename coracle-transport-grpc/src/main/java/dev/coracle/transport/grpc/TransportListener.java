@@ -23,8 +23,8 @@ public interface TransportListener {
     default void disconnected(long peer) {}
 
     /**
-     * Called when a node of a different cluster connects because it mistakes this node for one of its own members,
-     * which has the same node ID as this node. Called for every connection attempt.
+     * Called when a node of a different cluster connects, expecting one of its own members, and that member has the
+     * same ID as this node. Called for every connection attempt.
      */
     default void mistaken(Handshake handshake) {}
 

@@ -34,8 +34,8 @@ final class AppendFrameCodec {
     private AppendFrameCodec() {}
 
     /**
-     * Returns the position that an append message leaves the stream at: the message's term and the index of its last
-     * entry. The next append can use the short frame format if it starts at this position.
+     * Returns an append message's term and the index of its last entry. If the next append continues from there, it can
+     * be sent in a short format that has only the entries and the commit index.
      */
     private static EntryId after(Message message) {
         List<Entry> entries = message.entries();

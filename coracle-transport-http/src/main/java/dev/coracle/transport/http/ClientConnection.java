@@ -221,7 +221,7 @@ abstract class ClientConnection extends ChannelInboundHandlerAdapter {
         return request;
     }
 
-    /** Sets a request's headers that identify this node and its cluster. */
+    /** Adds the headers that identify this node and its cluster to a request. */
     final HttpRequest signed(HttpRequest request, @Nullable Long receiver) {
         HttpHeaders headers = request.headers();
         headers.set(RaftHttpProtocol.CLUSTER_ID, RaftHttpProtocol.hex(context.config.clusterId));

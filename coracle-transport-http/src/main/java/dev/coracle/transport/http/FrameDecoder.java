@@ -37,8 +37,8 @@ abstract class FrameDecoder {
     }
 
     /**
-     * Consumes the input until it is exhausted or decoding stops, and adds each complete message except link heartbeats
-     * to {@code out}.
+     * Consumes the input until it is exhausted or decoding stops, and adds each complete message except keepalives to
+     * {@code out}.
      *
      * @throws CodecException if a frame is malformed or too long
      */

@@ -23,7 +23,7 @@ abstract class FrameEncoder {
      */
     abstract void encode(Message message, int sizeBytes, ByteBuf out);
 
-    /** Appends the frame of {@link #LINK_HEARTBEAT}. */
+    /** Appends an encoded keepalive ({@link #LINK_HEARTBEAT}) to the buffer. */
     abstract void encodeLinkHeartbeat(ByteBuf out);
 
     /** Appends a value to the buffer, given its encoded size. */

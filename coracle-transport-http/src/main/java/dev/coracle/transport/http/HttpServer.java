@@ -248,8 +248,8 @@ final class HttpServer {
             connection.refuse(HttpResponseStatus.SERVICE_UNAVAILABLE, "the node is starting");
             return null;
         }
-        // Register the connection as an accepted client now, without waiting for the request body. The connection limit
-        // evicts connections that are not accepted yet, so it could otherwise close this one during a long POST.
+        // Protect the connection from eviction now, without waiting for the request body. Otherwise a server that is at
+        // its connection limit could close it during a long POST.
         connection.place.admitClient(true);
         PostedMessageReceiver sender = new PostedMessageReceiver(context, peers, headers, connection);
         return snapshot

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The values of an {@code HttpTransportConfig}, whose builder documents them. Not modified once built. */
 final class HttpSettings extends TransportSettings {
-    /** An upper bound, in bytes, for the encoding overhead of a Raft message in addition to one log entry. */
+    /** An upper bound, in bytes, for the size of a Raft message with one log entry, excluding the entry itself. */
     static final int OVERHEAD_BYTES = 1024;
 
     List<String> advertisedUrls = List.of();

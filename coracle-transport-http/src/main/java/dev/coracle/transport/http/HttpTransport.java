@@ -158,7 +158,8 @@ public final class HttpTransport implements Transport {
     }
 
     /**
-     * Sets a peer's address, replacing any earlier one, and immediately requests the peer's streams.
+     * Sets a peer's address, replacing any earlier one, and immediately opens the HTTP streams on which the peer's
+     * messages arrive.
      *
      * @throws IllegalArgumentException if the address is neither {@code host:port} nor a URL with host and port, or if
      *     its scheme does not match this node's TLS setting

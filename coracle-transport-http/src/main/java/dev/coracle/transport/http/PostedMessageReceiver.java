@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The sender of a POST request. This class validates the sender's messages and delivers them to the node. */
+/** Validates the Raft messages that a peer has sent by HTTP POST, and delivers them to the node. */
 final class PostedMessageReceiver {
     private static final Logger LOG = LoggerFactory.getLogger(HttpTransport.class);
 

@@ -43,7 +43,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
     /** The handler of the current request, or {@code null} before a request and after its response. */
     private @Nullable RequestBodyHandler exchange;
 
-    /** The write of the current request's response, or {@code null} if there is no response yet. */
+    /** The future for writing the current request's response, or {@code null} if there is no response yet. */
     private @Nullable ChannelFuture answer;
 
     private boolean requestEnded;
@@ -194,7 +194,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
         if (wanting) {
-            // Read again, because the input did not contain a complete part of a request.
+            // Read again, because too few bytes have arrived to decode the next part of the request.
             channel.read();
         }
     }

@@ -36,8 +36,8 @@ final class CommittedEntryArchiver {
     private final ParallelTasks parallel;
 
     /**
-     * The ID of the most recent journal compaction that this class has begun. It is used to fill {@link #waiting} only
-     * once per compaction.
+     * The ID of the most recent journal compaction that this class has begun. It ensures that the groups to process
+     * ({@link #waiting}) are listed only once per compaction.
      */
     private long listedRound;
 

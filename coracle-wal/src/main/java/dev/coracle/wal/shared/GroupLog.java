@@ -18,19 +18,20 @@ import org.jspecify.annotations.Nullable;
  * saves a copy of the log.
  */
 final class GroupLog {
-    /** The maximum number of snapshot records to retain, even if the group releases no entries. */
+    /** The maximum number of snapshot records to retain, even if the group never compacts its log. */
     private static final int KEPT_SNAPSHOTS = 16;
 
     private final long key;
 
     /**
-     * The group's hard state. Its commit index is always between the base index and the last index of {@link #chain}.
+     * The group's hard state. Its commit index is always between the last compacted index and the last index of the
+     * group's log.
      */
     private HardState state = HardState.EMPTY;
 
     /**
-     * The metadata of the group's snapshots, sorted by index. Each snapshot's index and term match an entry of
-     * {@link #chain}, or the entry just before its first one.
+     * The metadata of the group's snapshots, sorted by index. Each snapshot's index and term match an entry of the
+     * group's log, or the entry just before the log's first one.
      */
     private final List<SnapshotMetadata> snapshots = new ArrayList<>();
 
@@ -40,8 +41,8 @@ final class GroupLog {
     private GroupLogSnapshot.@Nullable Received received;
 
     /**
-     * The ID of the last journal compaction for which this log was copied. Initially, the ID that was current when the
-     * group was created.
+     * The ID of the last compaction of the shared journal for which a point-in-time copy of this log was saved. It
+     * starts as the ID of the latest compaction when the group is created.
      */
     private long imageRound;
 

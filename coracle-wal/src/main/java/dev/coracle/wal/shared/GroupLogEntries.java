@@ -80,7 +80,7 @@ final class GroupLogEntries {
         terms.append(entry.index(), entry.term());
     }
 
-    /** Discards the entries up to the given index, which must be in this chain. */
+    /** Discards the entries up to the given index, which must be in this log. */
     void release(long index) {
         forgetTailUpTo(index);
         terms.compact(index);
@@ -88,8 +88,8 @@ final class GroupLogEntries {
     }
 
     /**
-     * Replaces the list of entry files with the one that background compaction has written, and drops the in-memory
-     * entries that those files now contain.
+     * Switches to the list of entry files that results from a background compaction, and drops the in-memory entries
+     * that those files now contain.
      */
     void adopt(List<EntryFileMetadata> written) {
         files = behindBase(written);

@@ -21,9 +21,8 @@ record GroupLogSnapshot(
      * Returns a copy of this log without the committed entries up to the given index. This instance must not be used
      * afterward.
      *
-     * <p>The index may come from a compaction that happened after this image was taken. That is safe, because the
-     * journal records that justify the compaction are synced before the journal snapshot that contains this image takes
-     * effect.
+     * <p>The group may have discarded those entries only after this copy was taken. Omitting them is still safe: the
+     * records that made them obsolete are synced to the shared journal before this copy takes effect.
      */
     GroupLogSnapshot releasedUpTo(long index) {
         long base = Math.min(index, state.commit());

@@ -12,12 +12,12 @@ public record HostDirectoryLayout(Path directory) {
     /** The name of the directory that holds a directory for each replica. */
     public static final String GROUPS = "groups";
 
-    /** Returns the directory of the journal's segments. */
+    /** Returns the directory with the segment files of the journal, the write-ahead log that all replicas share. */
     public Path journal() {
         return directory.resolve("log").resolve("wal");
     }
 
-    /** Returns the directory of the journal's snapshots. */
+    /** Returns the directory with the snapshots of the journal, the write-ahead log that all replicas share. */
     public Path summaries() {
         return directory.resolve("log").resolve("snap");
     }
@@ -37,7 +37,7 @@ public record HostDirectoryLayout(Path directory) {
         return group(key).resolve("snap");
     }
 
-    /** Returns the file that stores the position of the journal's last sync. */
+    /** Returns the file that records how far the shared write-ahead log has been synced. */
     Path syncMark() {
         return journal().resolveSibling("wal.synced");
     }

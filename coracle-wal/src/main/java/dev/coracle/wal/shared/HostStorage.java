@@ -175,7 +175,7 @@ public final class HostStorage implements AutoCloseable {
         shared.drop(key);
     }
 
-    /** Makes everything durable, unless the journal has failed, and closes the shared log if it was opened. */
+    /** Makes everything durable, unless the shared log has failed, and closes that log if it was opened. */
     @Override
     public synchronized void close() throws StorageException {
         closed = true;

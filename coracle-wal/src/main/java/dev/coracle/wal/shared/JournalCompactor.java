@@ -100,8 +100,7 @@ final class JournalCompactor implements Agent {
     }
 
     /**
-     * Tells this worker that the journal now has a durable record of the snapshot that this worker wrote during
-     * compaction.
+     * Tells this worker that the snapshot from its current compaction is now durably recorded in the shared journal.
      */
     void recorded() {
         phase = Phase.RECORDED;
@@ -163,9 +162,8 @@ final class JournalCompactor implements Agent {
     }
 
     private int turn(long nowNanos) {
-        // Read the phase before processing "untidy", the groups that have files to delete. If the phase shows a running
-        // compaction, "untidy" then includes every group that was dropped before that compaction began. The files of
-        // those groups are thus deleted before the compaction continues.
+        // Read the compaction phase before deleting unused files. If a compaction is running, the loop below then sees
+        // every group that was dropped before it began, and deletes their files before the compaction continues.
         Phase now = phase;
         int work = journalWork.doWork(nowNanos);
         for (Map.Entry<Long, GroupLog> next = untidy.pollFirstEntry(); next != null; next = untidy.pollFirstEntry()) {

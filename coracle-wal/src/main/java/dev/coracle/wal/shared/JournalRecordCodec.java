@@ -45,7 +45,7 @@ final class JournalRecordCodec {
     }
 
     /**
-     * Encodes the journal record that discards a snapshot that a group received from its leader. Recovery writes this
+     * Encodes a journal record that cancels the installation of a leader's snapshot in a group. Recovery writes this
      * record if the snapshot was never committed.
      */
     static byte[] abandon(long key) {

@@ -20,7 +20,10 @@ final class ReplicaLogView implements LogStore {
     private final Recovered recovered;
     private final Agent housekeeping;
 
-    /** Whether this view is closed, after which it never modifies the log. Guarded by {@code this}, like all writes. */
+    /**
+     * Whether this view is closed, after which it never modifies the log. This object's lock guards this field and all
+     * writes to the log.
+     */
     private boolean closed;
 
     ReplicaLogView(SharedLogStore shared, long key, Recovered recovered, Agent housekeeping) {

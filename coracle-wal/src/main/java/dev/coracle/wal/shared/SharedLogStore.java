@@ -292,9 +292,9 @@ public final class SharedLogStore implements LogStore {
     /**
      * {@inheritDoc}
      *
-     * <p>This store does not record in the journal that entries were released. At the next start, a file of entries may
-     * therefore be missing. If a snapshot covers those entries, recovery assumes that they were released, and does not
-     * report the file as lost.
+     * <p>This store does not record the deletion in its journal, so at the next start the journal may list an entry
+     * file that no longer exists. If a snapshot covers the file's entries, recovery assumes that they were deleted on
+     * purpose, and does not report the file as lost.
      */
     @Override
     public synchronized void release(long group, long index) throws StorageException {

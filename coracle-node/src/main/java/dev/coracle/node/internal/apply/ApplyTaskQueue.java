@@ -37,8 +37,8 @@ public final class ApplyTaskQueue {
     private int changes;
 
     /**
-     * When {@link #backlog} reaches this size, expired reads are removed from it. Otherwise they would pile up while
-     * the state machine hangs.
+     * The number of waiting tasks at which expired reads are removed from {@link #backlog}. Otherwise they would pile
+     * up while the state machine hangs.
      */
     private int sweepSize = CAPACITY;
 

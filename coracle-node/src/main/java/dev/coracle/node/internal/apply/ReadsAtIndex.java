@@ -37,8 +37,8 @@ public final class ReadsAtIndex {
     }
 
     /**
-     * Moves each read to the state machine's queue once the entry at the read's index is in that queue. The read then
-     * runs after that entry is applied.
+     * Queues each waiting read for the state machine, once the log entry that the read must see has been queued. The
+     * read then runs after that entry is applied.
      */
     public void queueReached() {
         NodeRequest.ReadAt first = waiting.peek();

@@ -116,8 +116,8 @@ public final class StateMachineApplier extends ApplicationCodeWorker {
             activity.leave();
             Check.that(finished.offer(next), "more work came back than was handed out");
             if (next instanceof StateMachineTask.Pin pin && pin.pinned != null && lifecycle.hasStopped()) {
-                // The node has stopped, so its event loop may never take the view that was just captured for a
-                // snapshot. Close the view here to avoid a leak.
+                // The node has stopped, so the view of the state machine that was just captured may never be written as
+                // a snapshot. Close the view here to avoid a leak.
                 pin.pinned.drop();
             }
             count++;

@@ -4,8 +4,8 @@ import dev.coracle.node.transport.ByteBudget;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * One node's shares of the memory {@link SharedMemoryBudgets} that all nodes in the process draw on. For a standalone node, every
- * share is unlimited. This class is thread-safe.
+ * One node's shares of the process-wide memory limits ({@link SharedMemoryBudgets}). For a standalone node, every share
+ * is unlimited. This class is thread-safe.
  */
 public final class NodeMemoryQuotas {
     public final ByteBudget.Share requests;
@@ -32,9 +32,9 @@ public final class NodeMemoryQuotas {
             woken.set(true);
             wakeLoop.run();
         };
-        // Pass the maximum entry size to these three budgets, so that they have room for many such entries. A group can
-        // hold their memory indefinitely if its state machine hangs or it has lost its quorum. Memory from the other
-        // budgets is always released eventually.
+        // Make the next three memory budgets large enough for many entries of the maximum size. A Raft group that hangs
+        // or loses its quorum can hold memory from these budgets indefinitely. Memory from the other budgets is always
+        // released eventually.
         uncommitted = budgets.uncommitted().open(settings.largestEntryBytes());
         requests = budgets.requests().open(settings.largestEntryBytes());
         applying = budgets.applying().open(settings.largestEntryBytes(), wake);
@@ -55,8 +55,8 @@ public final class NodeMemoryQuotas {
     }
 
     /**
-     * Releases any memory that the shared budgets reserved for this node while it was waiting, and that the node has
-     * not used.
+     * Releases unused memory reservations. The shared budgets make such a reservation when memory that this node was
+     * waiting for becomes free.
      */
     public void releaseReserved() {
         proposed.releaseReserved();

@@ -21,7 +21,7 @@ public final class RaftTickClock {
     /** The maximum number of ticks that one call of {@link #takeDue} returns. */
     private int maxDue;
 
-    /** The number of ticks that may become due before the event loop must run again. */
+    /** The maximum number of ticks for which the event loop may sleep. */
     private int stride = 1;
 
     /** Whether {@link #takeDue} has been called. Its first call sets the time from which ticks are counted. */
@@ -53,9 +53,9 @@ public final class RaftTickClock {
     public int takeDue(long nowNanos) {
         if (!started) {
             started = true;
-            // With a configured tick phase, start counting at the next aligned time rather than the previous one.
-            // Otherwise the first tick would be too short, and a restarted node could vote before the leader's lease
-            // has expired.
+            // If ticks are aligned to fixed clock times (tickPhase), start counting at the next such time rather than
+            // the previous one. Otherwise the first tick would be too short, and a restarted node could vote before the
+            // leader's lease has expired.
             upToNanos = phase == null
                     ? nowNanos
                     : nowNanos + Math.floorMod((long) (phase * tickNanos) - nowNanos, tickNanos);

@@ -28,14 +28,14 @@ public final class CommitStallDetector {
     private long awaitedIndex;
 
     /**
-     * The number of ticks for which {@code awaitedIndex} has stayed uncommitted, with no voter making progress towards
-     * it.
+     * The number of ticks that the leader has waited for the entry at {@code awaitedIndex} to commit, without any voter
+     * catching up.
      */
     private long waitedTicks;
 
     /**
-     * The sum of the other voters' match indexes, each capped at {@code awaitedIndex}. A change in this sum shows that
-     * a voter is catching up.
+     * A measure of replication progress: the sum of the other voters' match indexes, each capped at the index that is
+     * waiting to commit. The sum changes while a voter is catching up.
      */
     private long storedSum;
 
@@ -116,8 +116,8 @@ public final class CommitStallDetector {
             waitedTicks = electionTicks;
         }
         if (!missesVoter) {
-            // All voters have responded, so do not report a stall. Set waitedTicks back to two election timeouts, which
-            // makes tick() clear activeVoters. Every voter must then respond again, so a voter that becomes unreachable
+            // All voters are reachable, so do not report a stall. Rewind the stall timer to the point at which tick()
+            // forgets which voters have responded. Each must then respond again, so a voter that becomes unreachable
             // later is still detected.
             waitedTicks = Math.min(waitedTicks, 2 * electionTicks);
         }

@@ -111,8 +111,8 @@ public final class NodeReadinessCheck {
     }
 
     private boolean isOverdue() {
-        // A node that lacks entries but has received none since the target was chosen probably needs a snapshot. Count
-        // such a node as lagging after only one election timeout.
+        // This node probably needs a snapshot if it lacks committed entries, and its log has not grown since it noted
+        // the leader's commit index (target). In that case, count it as lagging after only one election timeout.
         boolean getsNothing = log.lastIndex() < target && log.lastIndex() == lastIndexAtTarget;
         return ticks.now() - targetTick > (getsNothing ? 1 : NodeHealthMonitor.HANG_TIMEOUTS) * electionTicks;
     }

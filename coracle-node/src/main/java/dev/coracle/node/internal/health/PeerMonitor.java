@@ -36,9 +36,8 @@ public final class PeerMonitor {
         long awaitedTicks;
 
         /**
-         * Whether the peer is lagging, because it took too long to store the entries up to the previous
-         * {@code awaitedIndex}. It counts as failed in {@code toleratedFailures} until it reaches a later
-         * {@code awaitedIndex} in time.
+         * Whether the peer took too long to store committed entries in the last measurement. It counts as failed in
+         * {@code toleratedFailures} until it is fast enough in a later measurement.
          */
         boolean late;
 

@@ -31,8 +31,8 @@ public final class FastFailover {
     private static final int SLOTS_PER_ELECTION_TIMEOUT = 50;
 
     /**
-     * How long after a refused connection a message from the leader still does not prove that the leader is alive. Such
-     * a message may have been sent just before the crash. The unit is 1/50 of an election timeout.
+     * How long messages from a crashed leader may still arrive after its port has refused a connection, in fiftieths of
+     * an election timeout. A message within this time does not prove that the leader is alive.
      */
     private static final int MAX_LATE_SLOTS = 10;
 
@@ -55,7 +55,7 @@ public final class FastFailover {
 
     private State state = State.IDLE;
 
-    // The following fields are valid only while the state is not IDLE.
+    // The following fields are valid only during a failover, when the state is not IDLE.
     private long term;
     private long refusedNanos;
     private long dueNanos;
@@ -68,7 +68,7 @@ public final class FastFailover {
     private long firstId;
 
     /**
-     * Whether this node has abandoned its campaign in favor of a candidate that is earlier in the campaign order. Set
+     * Whether this node has abandoned its campaign in favor of a candidate whose turn to campaign comes earlier. Set
      * when that candidate's pre-vote request arrives, rather than when this node responds, because a disk write may
      * delay the response. Cleared if this node rejects the request.
      */
@@ -114,8 +114,8 @@ public final class FastFailover {
     }
 
     /**
-     * Abandons this node's campaign if the message is a pre-vote request from a candidate that is earlier in the
-     * campaign order. Called for each received message.
+     * Abandons this node's campaign if the message is a pre-vote request from a candidate whose turn to campaign comes
+     * before this node's. Called for each received message.
      */
     public void received(Message message) {
         if (state == State.CAMPAIGNING && message instanceof Message.PreVote && isLower(message.from())) {
@@ -124,9 +124,8 @@ public final class FastFailover {
     }
 
     /**
-     * Called for each outgoing message. Resumes this node's campaign if the message denies a pre-vote to a candidate
-     * that is earlier in the campaign order. In {@link #received}, this node had abandoned its campaign in favor of
-     * that candidate.
+     * Resumes this node's campaign if it had given way to another candidate in {@link #received}, but now denies that
+     * candidate a pre-vote. Called for each outgoing message.
      */
     public void sent(Message message) {
         if (yielded && message instanceof Message.PreVoteReply reply && reply.reject() && isLower(reply.to())) {

@@ -137,7 +137,7 @@ public final class LeaderHandover {
         }
         long leaderNow = core.status().softState().leader();
         if (leaderNow != nodeState.leader()) {
-            return; // nodeState lags behind the Raft core. This method runs again after it is updated.
+            return; // nodeState does not show the leader change yet. This method runs again once it does.
         }
         if (leaderNow == pending.target) {
             pending.done(leaderNow);

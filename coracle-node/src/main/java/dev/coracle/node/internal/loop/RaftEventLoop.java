@@ -98,8 +98,9 @@ public final class RaftEventLoop extends AbstractNodeWorker {
     private final long tickNanos;
 
     /**
-     * Whether {@code maxPendingBytes} exceeds {@code maxProposalBytes} by at least 1 MiB. With this headroom, the loop
-     * can delay releasing the bytes of a few small finished requests, and still accept a proposal of the maximum size.
+     * Whether the memory limit for requests ({@code maxPendingBytes}) exceeds the largest allowed proposal by at least
+     * 1 MiB. If so, the loop can release the memory of a few small finished requests late, without causing such a
+     * proposal to be refused.
      */
     private final boolean hasSpareBytes;
 
@@ -309,8 +310,8 @@ public final class RaftEventLoop extends AbstractNodeWorker {
     }
 
     /**
-     * Returns whether the idle time that {@link #restNanos} returns ends by the next Raft tick. If not, the caller must
-     * run this event loop at least twice per tick interval.
+     * Returns whether {@link #restNanos} limits the event loop's sleep to the next Raft tick. If not, the caller must
+     * run the loop at least twice per tick interval.
      */
     public boolean restsUntilTick() {
         return ticks.havePhase();
@@ -391,9 +392,8 @@ public final class RaftEventLoop extends AbstractNodeWorker {
         // Hand committed entries to the state machine's thread before sending messages, so that applying and sending
         // overlap.
         applier.feed();
-        // Under load, delay messages that only announce a new commit index for longer, because the next append will
-        // probably carry that index. Also do so if requests are pending and other nodes share this thread, which delays
-        // the next append.
+        // A message that only announces a new commit index is unnecessary if an append follows. Wait longer for that
+        // append under load, or if requests are pending and other nodes share this thread.
         outbox.expectMore(overloaded
                 || (sharesThread && proposals.size() + openRequests.waiting().size() > 0));
         if (outbox.restNanos(nowNanos) == 0) {
@@ -448,10 +448,7 @@ public final class RaftEventLoop extends AbstractNodeWorker {
         }
     }
 
-    /**
-     * Gives the memory that this node has reserved but no longer needs back to the memory budgets that all nodes in the
-     * process share.
-     */
+    /** Returns this node's unneeded memory reservations to the process-wide memory budgets. */
     private void returnUnusedMemory() {
         shares.releaseReserved();
         shares.applying.setHanging(health.isInLongCall());

@@ -42,8 +42,8 @@ final class RequestQueueConsumer {
     private final StatusReporter statusReporter;
 
     /**
-     * The request that has been removed from the queue but is not tracked yet. This field keeps the request from being
-     * lost if tracking it runs out of memory.
+     * The request that has left the queue, but is not yet registered as in flight. This field keeps the request from
+     * being lost if the registration runs out of memory.
      */
     private @Nullable NodeRequest<?> untracked;
 

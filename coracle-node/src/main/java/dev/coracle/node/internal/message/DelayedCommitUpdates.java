@@ -29,7 +29,7 @@ final class DelayedCommitUpdates {
     /** The delayed empty appends that announce a new commit index, in the order in which they will be sent. */
     private final List<Message.Append> waiting = new ArrayList<>();
 
-    /** The time at which the oldest waiting commit announcement was first delayed. */
+    /** The time at which the oldest delayed append was queued. */
     private long sinceNanos;
 
     private long waitNanos = WAIT_NANOS;
@@ -55,7 +55,10 @@ final class DelayedCommitUpdates {
         return true;
     }
 
-    /** Removes and returns the delayed commit announcement for a follower, or null if there is none. */
+    /**
+     * Removes and returns the delayed empty append that announces the commit index to a follower, or null if there is
+     * none.
+     */
     Message.@Nullable Append take(long follower) {
         for (int i = 0; i < waiting.size(); i++) {
             if (waiting.get(i).to() == follower) {
@@ -65,14 +68,17 @@ final class DelayedCommitUpdates {
         return null;
     }
 
-    /** Removes and returns the oldest delayed commit announcement, or null if there is none. */
+    /**
+     * Removes and returns the oldest of the delayed empty appends that announce the commit index, or null if there is
+     * none.
+     */
     Message.@Nullable Append takeAny() {
         return waiting.isEmpty() ? null : waiting.remove(0);
     }
 
     /**
-     * Returns the time until the delayed commit announcements must be sent, or {@link Long#MAX_VALUE} if there are
-     * none.
+     * Returns the time until the delayed announcements of the commit index must be sent, or {@link Long#MAX_VALUE} if
+     * there are none.
      */
     long restNanos(long nowNanos) {
         return waiting.isEmpty() ? Long.MAX_VALUE : Math.max(0, sinceNanos + waitNanos - nowNanos);

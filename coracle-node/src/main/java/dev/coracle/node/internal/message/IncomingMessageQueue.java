@@ -58,7 +58,10 @@ public final class IncomingMessageQueue implements Transport.Inbound {
     private final Queue<Message> messages;
     private final ByteBudget.Share share;
 
-    /** The size of the messages with entries that were polled since {@link #takePolledBytes}. */
+    /**
+     * The total size of the entry-carrying messages that were removed from the queue since the last call of
+     * {@link #takePolledBytes}.
+     */
     private long polledBytes;
 
     /**
@@ -90,8 +93,8 @@ public final class IncomingMessageQueue implements Transport.Inbound {
     private final ConcurrentSkipListMap<Long, byte[]> notes = new ConcurrentSkipListMap<>();
 
     /**
-     * Whether heartbeat data, a transport report or a refused connection has been recorded since the event loop last
-     * checked.
+     * Whether anything other than a Raft message has arrived since the event loop last checked: application data from a
+     * heartbeat, or a report such as an unreachable peer or a refused connection.
      */
     private volatile boolean hasEvents;
 
@@ -215,8 +218,8 @@ public final class IncomingMessageQueue implements Transport.Inbound {
     }
 
     /**
-     * Checks whether heartbeat data, transport reports or refused connections have arrived since the last call. If so,
-     * the event loop must poll all three.
+     * Checks whether anything other than a Raft message has arrived since the last call. If so, the event loop must
+     * call {@code pollNote}, {@code pollReport} and {@code pollRefusal}.
      */
     public boolean takeHasEvents() {
         boolean any = hasEvents;

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Passes outgoing Raft messages to the transport, and attaches application data to heartbeats. If the leader will not
- * use a heartbeat to obtain a read lease, the heartbeat also gets a {@code LeaderLeaseOptOutFlag} flag, which allows the follower
- * to vote before its election timeout has passed. Used only by the node's event loop.
+ * use a heartbeat to obtain a read lease, the heartbeat also gets a {@code LeaderLeaseOptOutFlag}, which allows the
+ * follower to vote before its election timeout has passed. Used only by the node's event loop.
  */
 public final class RaftMessageSender {
     private final long group;

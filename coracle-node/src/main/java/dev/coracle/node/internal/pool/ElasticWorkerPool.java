@@ -32,22 +32,20 @@ public final class ElasticWorkerPool extends WorkerScheduler {
     static final long LOOK_NANOS = 5_000_000;
 
     /**
-     * How long a worker thread may run queued background tasks (agents) back to back. After this time, it sends the
-     * responses that those agents have buffered, and wakes another thread to help.
+     * How long a worker thread may run queued tasks back to back. After this time, it sends the responses that those
+     * tasks have buffered, and wakes another thread to help.
      */
     private static final long BATCH_NANOS = 250_000;
 
     /**
-     * The number of periodic checks that must find a worker thread in the same run of a background task (agent) before
-     * the thread counts as stuck. The pool counts checks instead of measuring time, so that a pause of the whole
-     * process does not make threads look stuck.
+     * A worker thread counts as stuck if one task keeps it busy for this many periodic checks. The pool counts checks
+     * instead of measuring time, so that a pause of the whole process does not make threads look stuck.
      */
     private static final int LONG_LOOKS = 4;
 
     /**
-     * The number of periodic checks after which a worker thread that is still in the same run of a background task
-     * (agent) counts as hung. This corresponds to two seconds. A hung thread is treated as blocked, even if it is using
-     * the CPU.
+     * A worker thread counts as hung if one task keeps it busy for this many periodic checks (two seconds). A hung
+     * thread is treated as blocked, even if it is using the CPU.
      */
     private static final int HUNG_LOOKS = 400;
 
@@ -101,8 +99,8 @@ public final class ElasticWorkerPool extends WorkerScheduler {
     private @Nullable Thread timekeeper;
 
     /**
-     * Whether the timekeeper thread is sleeping until {@link #wakesNanos}. If not, it will check the ready queue and
-     * the timers before it sleeps.
+     * Whether the pool's monitoring thread is sleeping until {@link #wakesNanos}. If not, it will check the ready queue
+     * and the timers before it sleeps.
      */
     private boolean asleep;
 
@@ -112,8 +110,8 @@ public final class ElasticWorkerPool extends WorkerScheduler {
     private boolean closed;
 
     private final FlushBatcher.Flush wakeWorkers = new FlushBatcher.Flush() {
-        // Called only if the thread that queued the background tasks blocks while FlushBatcher is deferring its
-        // wake-ups. That thread may be waiting for one of those tasks, so wake a worker thread for each of them.
+        // Called only if a thread queues tasks, defers waking the pool, and then blocks. It may be waiting for one of
+        // those tasks, so wake a worker thread for each of them.
         @Override
         public void flush() {
             synchronized (lock) {
@@ -133,7 +131,7 @@ public final class ElasticWorkerPool extends WorkerScheduler {
         }
     };
 
-    /** Whether the latest attempt to start a worker failed. Accessed only by the timekeeper. */
+    /** Whether the latest attempt to start a worker thread failed. Accessed only by the pool's monitoring thread. */
     private boolean startFailed;
 
     /** Creates a pool, which starts its threads when it needs them. */
@@ -227,9 +225,9 @@ public final class ElasticWorkerPool extends WorkerScheduler {
         if (workers.size() < baseThreads) {
             return waiting.readyNanos;
         }
-        // Choose the time of the next check for blocked threads. With exactly baseThreads threads, check once the
-        // background task (agent) has been queued for LOOK_NANOS. With more threads, check every LOOK_NANOS, even if
-        // the agent was just queued. Waiting for each agent would stop the pool's growth before it has enough threads.
+        // Choose when to check for blocked threads next. At the pool's base size, wait until the task has been queued
+        // for LOOK_NANOS. Once the pool has grown, check every LOOK_NANOS however new the task is, or the pool would
+        // stop growing before it has enough threads.
         boolean fresh = workers.size() == baseThreads && waiting.readyNanos - lookedNanos > 0;
         return LOOK_NANOS + (fresh ? waiting.readyNanos : lookedNanos);
     }
@@ -345,8 +343,8 @@ public final class ElasticWorkerPool extends WorkerScheduler {
             synchronized (lock) {
                 if (worker != null && workers.remove(worker)) {
                     arriving--;
-                    // The new thread failed to start. Dispatch again, because waking idle threads was skipped while it
-                    // was starting.
+                    // The new thread failed to start. Find another thread for the waiting tasks, because no idle thread
+                    // was woken for them in the meantime.
                     dispatchReady();
                 }
             }
@@ -429,15 +427,12 @@ public final class ElasticWorkerPool extends WorkerScheduler {
         private boolean isIdle;
         private boolean isArriving = true;
 
-        // The background task (agent) that this worker is running, or null, and the time at which the worker last
-        // checked the ready queue.
+        // The task that this thread is running, or null. The next field is the time at which this thread last checked
+        // the ready queue.
         private @Nullable Handle taken;
         private long takenNanos;
 
-        /**
-         * Whether more background tasks (agents) were waiting in the ready queue when this thread took its current
-         * agent from that queue.
-         */
+        /** Whether other tasks were waiting in the ready queue when this thread took its current task. */
         private boolean othersWait;
 
         /**
@@ -508,8 +503,8 @@ public final class ElasticWorkerPool extends WorkerScheduler {
                 if (taken != null) {
                     release(taken, now);
                 } else if (now - takenNanos >= keepAliveNanos) {
-                    // Clear the blocking history of a thread that has long been idle. A thread that blocks often is
-                    // never allowed to exit, even if the pool has too many.
+                    // Forget that a long-idle thread used to block. Otherwise it could never exit, because the pool
+                    // keeps threads that block often, even if it has too many.
                     history = 0;
                 }
                 if ((closed && first == null) || (!oftenWaits() && hasSurplus(now))) {

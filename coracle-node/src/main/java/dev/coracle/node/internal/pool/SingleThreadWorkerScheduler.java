@@ -18,34 +18,34 @@ public final class SingleThreadWorkerScheduler extends WorkerScheduler implement
      */
     private static final int CALLS_PER_TURN = 2;
 
-    /** The process is considered busy if one round runs more than this number of background tasks (agents). */
+    /** The process counts as busy if one scheduling round runs more than this many workers. */
     private static final int BUSY_AGENTS = 4;
 
     private static final long BUSY_NANOS = 10_000_000;
 
     /**
-     * The minimum time between the start of a round that runs many background tasks (agents) and the start of the next
-     * round. During the pause more agents become ready, and can then share one disk sync.
+     * The minimum time from the start of a busy scheduling round to the start of the next round. During the pause more
+     * workers become ready, and can then share one disk sync.
      */
     static final long PACE_NANOS = 1_500_000;
 
     /**
-     * The amount that each background task (agent) in a round adds to the minimum interval before the next round. A
-     * round with very many agents is therefore followed by a longer pause, up to {@link #MAX_PACE_NANOS}.
+     * The minimum interval between two scheduling rounds, per worker that ran in the first of them. The total is capped
+     * at {@link #MAX_PACE_NANOS}.
      */
     private static final long AGENT_PACE_NANOS = 100_000;
 
     private static final long MAX_PACE_NANOS = 5_000_000;
 
     /**
-     * The process counts as overloaded if rounds with many workers take up more than {@code 1 / OVERLOAD_DIVISOR} of
-     * the elapsed time.
+     * The process counts as overloaded if scheduling rounds that run many workers take up more than
+     * {@code 1 / OVERLOAD_DIVISOR} of the elapsed time.
      */
     private static final int OVERLOAD_DIVISOR = 12;
 
     /**
-     * The threshold for overload: how far the load measure {@link #loadUntilNanos} must be ahead of the current time.
-     * It is high enough that the periodic ticks of idle Raft groups do not reach it.
+     * The process counts as overloaded once the leaky bucket that measures its load ({@link #loadUntilNanos}) would
+     * take this long to drain. The periodic ticks of idle Raft groups do not reach this threshold.
      */
     private static final long OVERLOAD_NANOS = 50_000_000;
 
@@ -57,16 +57,15 @@ public final class SingleThreadWorkerScheduler extends WorkerScheduler implement
     private volatile Runnable wakeUp = () -> {};
 
     /**
-     * The time until which only this scheduler's dedicated thread may run rounds. Normally a thread that queues work
-     * may run a round itself. That is suspended while the process is busy, because it would keep such threads from
-     * their own work and cause many small flushes.
+     * The time until which only this scheduler's own thread may run the workers. Normally a thread that queues work may
+     * run them itself. In a busy process, that would keep such threads from their own work and cause many small
+     * flushes.
      */
     private volatile long busyUntilNanos;
 
     /**
-     * Whether the next round is postponed until {@link #resumeNanos}. During the pause, a background task (agent) that
-     * becomes ready does not wake the thread that runs the rounds, because that thread wakes up at {@code resumeNanos}
-     * anyway. This field and {@code resumeNanos} are guarded by the pool's lock.
+     * Whether the scheduler is pausing until {@link #resumeNanos}. A worker that becomes ready during the pause does
+     * not wake the scheduler's thread. This field and {@code resumeNanos} are guarded by the scheduler's lock.
      */
     private boolean pausing;
 
@@ -88,9 +87,9 @@ public final class SingleThreadWorkerScheduler extends WorkerScheduler implement
     private @Nullable Thread givesTurns;
 
     /**
-     * The action that starts a round after work has been queued. It runs the round on the calling thread if that is
-     * allowed, and otherwise wakes this scheduler's dedicated thread. If the calling thread is deferring its flushes in
-     * a {@link FlushBatcher}, it runs the round when the burst ends.
+     * The action that runs the ready workers after work has been queued. It runs them on the calling thread if that is
+     * allowed, and otherwise wakes this scheduler's own thread. If the caller is handling a batch in a
+     * {@link FlushBatcher}, the workers run when that batch ends.
      */
     private volatile Runnable help = () -> wakeUp.run();
 
@@ -144,8 +143,8 @@ public final class SingleThreadWorkerScheduler extends WorkerScheduler implement
     }
 
     /**
-     * Returns whether the calling thread is currently running the background tasks (agents) of a round. If so, the
-     * {@code endOfRound} action, such as a network flush, is still to come.
+     * Returns whether the calling thread is currently running this scheduler's workers. If so, it will afterward run
+     * the {@code endOfRound} action, such as a network flush.
      */
     public boolean isBeforeAction() {
         return Thread.currentThread().equals(givesTurns);

@@ -68,8 +68,8 @@ public final class SnapshotConcurrencyLimiter {
         private long checkedNanos;
 
         /**
-         * The number of snapshot bytes written when the last check found the state machine blocked, or -1 if that check
-         * did not find it blocked.
+         * The number of snapshot bytes that had been written at the last check, or -1 if the state machine was not
+         * blocked at that check.
          */
         private long blockedAtBytes;
 

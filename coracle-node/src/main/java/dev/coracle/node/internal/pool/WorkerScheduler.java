@@ -261,8 +261,7 @@ public abstract sealed class WorkerScheduler permits SingleThreadWorkerScheduler
         @Nullable
         Handle next;
 
-        // The following fields describe the agent's latest run. Only the thread that runs the background task (agent)
-        // accesses them.
+        // The following fields describe the worker's latest run. Only the thread that runs the worker accesses them.
         long turnEndNanos;
         long turnNanos;
         private long restNanos;

@@ -33,8 +33,8 @@ public final class BatchingDelay {
     private static final int FULL_BATCH_BYTES = 64 << 10;
 
     /**
-     * Keeps a large batch from waiting for a few slow callers. The batch stops waiting once the number of callers that
-     * have yet to propose again is at most {@code batchSize / STRAGGLER_DIVISOR}.
+     * Keeps a large batch of proposals from waiting for a few slow callers. The batch is released once at most
+     * {@code batchSize / STRAGGLER_DIVISOR} of the expected proposals are missing.
      */
     private static final int STRAGGLER_DIVISOR = 8;
 
@@ -56,19 +56,22 @@ public final class BatchingDelay {
     private static final long MIN_RETURN_NANOS = 200_000;
 
     /**
-     * Batching delays are suspended once the latency that they have added, minus the latency that they have saved,
-     * exceeds the duration of this many commits. This allowance covers the one-time cost of merging two alternating
-     * groups of callers into one batch.
+     * How much net latency the delaying of proposals may add before it is suspended, as a multiple of a commit's
+     * duration. The allowance covers the one-time cost of getting callers that alternate between two batches into a
+     * single batch.
      */
     private static final int CREDIT_COMMITS = 2;
 
     /**
-     * The maximum credit that batching delays can accumulate for the latency they have saved, in commit durations. The
-     * cap ensures that delays are suspended soon after they stop paying off.
+     * The maximum saved latency that may offset the cost of later batching delays, as a multiple of a commit's
+     * duration. The cap ensures that delays are suspended soon after they stop paying off.
      */
     private static final int MAX_SAVED_COMMITS = 8;
 
-    /** The upper limit of {@link #pauseFactor}. */
+    /**
+     * The upper limit of {@link #pauseFactor}, which determines how long batching delays stay suspended after they have
+     * failed to pay off.
+     */
     private static final int MAX_PAUSE_FACTOR = 1024;
 
     /**
@@ -117,7 +120,7 @@ public final class BatchingDelay {
      */
     private long balanceNanos;
 
-    /** The total duration of all delays since delaying was last suspended. */
+    /** The total time for which proposals have been held back since batching delays were last suspended. */
     private long spentNanos;
 
     /**
@@ -138,7 +141,7 @@ public final class BatchingDelay {
      */
     private boolean metOverload;
 
-    /** Says whether the thread that this node shares with other groups is overloaded. */
+    /** Sets whether the thread that this node shares with other groups is overloaded. */
     public void setOverloaded(boolean value) {
         overloaded = value;
     }

@@ -164,7 +164,8 @@ public final class ProposalAppender {
                                 Failure.Kind.CHANGE_PENDING, "the configuration is joint and must be left first"));
             case REFUSED_NOT_JOINT -> refuse(request, "the configuration is not joint");
             case DROPPED_MALFORMED -> refuse(request, "the change cannot be read");
-            case DROPPED_NO_LEADER -> openRequests.waiting().addLast(request); // Leadership was just lost.
+            // Leadership was just lost, so the request waits for the next leader.
+            case DROPPED_NO_LEADER -> openRequests.waiting().addLast(request);
             case DROPPED_NOT_LEADER, DROPPED_NOT_MEMBER ->
                 openRequests.failNotLeader(request, core.status().softState().leader());
             case DROPPED_TRANSFERRING ->

@@ -102,7 +102,7 @@ public final class UncommittedBytesTracker {
         for (long next = commit + 1; next <= log.lastIndex(); ) {
             List<Entry> page = log.readStored(next, PAGE_BYTES);
             if (page.isEmpty()) {
-                // An empty page means that a pending write is replacing the remaining entries. Do not charge those to
+                // An empty result means that a pending write is replacing the remaining entries. Do not charge those to
                 // the budget.
                 return;
             }

@@ -41,17 +41,17 @@ public final class LeaderLease {
      */
     private long endedTerm;
 
-    /** The time at which a read last asked for the lease. It is valid only if {@link #demanded} is true. */
+    /** The time at which a lease read was last requested. It is valid only if {@link #demanded} is true. */
     private long demandedNanos;
 
     private boolean demanded;
 
     /**
-     * The last time at which this leader sent a lease waiver, valid only if {@link #waived} is true. A waiver is a
-     * heartbeat flag that allows the follower to vote before its election timeout has passed.
+     * The last time at which a heartbeat from this leader waived the read lease, which lets followers vote before their
+     * election timeout. Valid only if {@link #waived} is true.
      *
-     * <p>This field is used only to assert that a lease never relies on heartbeats that carried a waiver. Such a lease
-     * would be unsafe, because the followers could elect another leader before it ends.
+     * <p>This field is used only to assert that no lease relies on such a heartbeat. That would be unsafe, because the
+     * followers could elect another leader before the lease ends.
      */
     private long waivedNanos;
 
@@ -84,8 +84,8 @@ public final class LeaderLease {
     }
 
     /**
-     * Tells whether a heartbeat round that starts at this time may establish a lease. If {@code fastFailover} is set, a
-     * read must have asked for the lease recently.
+     * Tells whether a heartbeat round that starts at this time may establish a lease. If {@code fastFailover} is set,
+     * that requires a recent lease read.
      */
     boolean mayUseRound(long beganNanos) {
         return !onDemand || (demanded && beganNanos - demandedNanos < lengthNanos);

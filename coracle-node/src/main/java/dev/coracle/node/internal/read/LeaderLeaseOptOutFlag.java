@@ -34,8 +34,8 @@ public final class LeaderLeaseOptOutFlag {
     }
 
     /**
-     * Removes the byte that {@link #addTo} appended from the context that a heartbeat reply echoes, so that the Raft
-     * core sees its original context. Other messages are returned unchanged.
+     * Strips the flag byte from a heartbeat reply's context, so that the Raft core sees its original context. The byte
+     * was appended by {@link #addTo} and echoed by the follower. Other messages are returned unchanged.
      */
     public static Message removeFrom(Message message) {
         if (!(message instanceof Message.HeartbeatReply reply) || !isIn(reply.context())) {

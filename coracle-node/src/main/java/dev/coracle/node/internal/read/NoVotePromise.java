@@ -31,8 +31,8 @@ public final class NoVotePromise {
     private long leasedAtTick;
 
     /**
-     * The last term in which a heartbeat carried a {@code LeaderLeaseOptOutFlag}. With a waiver, the leader declares that it will
-     * not use this node's reply to extend a read lease.
+     * The last term in which a heartbeat carried a {@code LeaderLeaseOptOutFlag}. With that flag, the leader declares
+     * that it will not use this node's reply to extend a read lease.
      */
     private long waivedTerm;
 
@@ -82,7 +82,7 @@ public final class NoVotePromise {
      *
      * <ul>
      *   <li>A heartbeat of the current term carried a {@link LeaderLeaseOptOutFlag}, by which the leader gives up its lease.
-     *   <li>No heartbeat without a waiver has arrived for one election timeout.
+     *   <li>No heartbeat without that flag has arrived for one election timeout.
      * </ul>
      */
     public boolean maybeRelease() {
@@ -124,7 +124,8 @@ public final class NoVotePromise {
     }
 
     /**
-     * Tells whether this node must still refuse to vote, because a leader may hold a lease that relies on this promise.
+     * Tells whether this node must still refuse to vote, because a leader may hold a lease that relies on this node not
+     * voting.
      */
     public boolean isBinding() {
         return lease.isEnabled() && ticks.now() - promisedAtTick < electionTicks;

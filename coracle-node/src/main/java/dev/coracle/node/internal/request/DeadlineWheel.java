@@ -82,8 +82,8 @@ final class DeadlineWheel {
             lastSlice = slice;
             return;
         }
-        // Scan the time slice in which the previous scan took place once more. That slice had not ended at the time, so
-        // some of its requests may have expired since.
+        // Start with the bucket at which the previous scan ended. That bucket's time slice was not over then, so more
+        // of its requests may have expired since.
         long from = Math.max(lastSlice, slice - BUCKETS + 1);
         for (long s = from; s <= slice; s++) {
             visit(bucket(s), nowNanos, false, expired);

@@ -45,9 +45,8 @@ public final class LogCompactor {
     private boolean retainsForFollowers;
 
     /**
-     * The maximum size of the retained log entries, as computed at the last compaction. This limit shrinks as the disk
-     * fills up. Once the current limit is only half of this field's value, the log is compacted again without waiting
-     * for a new snapshot.
+     * The limit on the size of the retained log entries that applied at the last compaction. The limit shrinks as the
+     * disk fills up. Once it has halved, the log is compacted again without waiting for a new snapshot.
      */
     private long allowedBytes;
 
@@ -157,9 +156,9 @@ public final class LogCompactor {
         long end = log.snapshotMetadata().index() + 1;
         long first = firstForCatchUp();
         Status status = core.status();
-        // After sending a snapshot to a follower, the leader keeps the later entries until the follower has caught up.
-        // Treat "first" as the catch-up target only right after a new snapshot, when it is close to the end of the log.
-        // At other times, a follower could reach "first" while it is still far behind, and the next compaction would
+        // A follower that was sent a snapshot has its missing entries retained until it has caught up, that is, reached
+        // "first", the oldest entry that is kept anyway. Test for that only right after a new snapshot, when "first" is
+        // near the end of the log. At other times the follower could still be far behind, and the next compaction would
         // discard entries that it needs.
         receivers.update(status, hasNewSnapshot ? first : Long.MAX_VALUE);
         long needed = firstNeeded.getAsLong();

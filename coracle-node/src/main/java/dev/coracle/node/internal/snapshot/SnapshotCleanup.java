@@ -39,7 +39,7 @@ public final class SnapshotCleanup {
             new TreeSet<>(Comparator.comparingLong(EntryId::index).thenComparingLong(EntryId::term));
 
     /**
-     * The snapshots that were stored since the last cleanup, which the next cleanup deletes unless their metadata has
+     * The snapshots that were stored since the last cleanup. The next cleanup deletes them unless their metadata has
      * been written to the log.
      */
     private final Set<EntryId> stored = new LinkedHashSet<>();

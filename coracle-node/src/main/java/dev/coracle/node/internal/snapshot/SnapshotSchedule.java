@@ -19,14 +19,14 @@ public final class SnapshotSchedule {
     static final long SMALL_BYTES = 4 << 20;
 
     /**
-     * The default number of entries between snapshots on a host. It is lower than for a single node, because the logs
-     * of a host's groups share one disk and are replayed together.
+     * The default number of entries between snapshots in a process with many Raft groups. It is lower than for a
+     * standalone node, because the groups' logs share one disk and are replayed together.
      */
     private static final long HOSTED_ENTRIES = 5_000;
 
     /**
-     * The minimum time between snapshots that are triggered by the lower thresholds for Raft groups that share a
-     * process. Without this minimum, a busy group would write dozens of snapshots per second.
+     * The minimum time between two early snapshots. Raft groups that share a process take snapshots early, after fewer
+     * entries than a standalone node. Without this minimum, a busy group would write dozens per second.
      */
     private static final long HOSTED_PAUSE_NANOS = 1_000_000_000;
 
@@ -47,7 +47,8 @@ public final class SnapshotSchedule {
 
     /**
      * Whether {@code snapshotEntries} triggers a snapshot regardless of {@code snapshotGrowthPercent}. This is true if
-     * the application set only the former. {@code exactBytes} is the corresponding flag for {@code snapshotBytes}.
+     * the application set {@code snapshotEntries} but not the percentage. {@code exactBytes} is the corresponding flag
+     * for {@code snapshotBytes}.
      */
     private final boolean exactEntries;
 
@@ -213,8 +214,8 @@ public final class SnapshotSchedule {
     }
 
     /**
-     * Schedules a new snapshot because the newest one's configuration lacks a member that needs a snapshot. That member
-     * would ignore the newest one. Does nothing while a snapshot is in progress.
+     * Schedules a new snapshot for a member that is missing from the newest snapshot's configuration, and would
+     * therefore ignore that snapshot. Does nothing while a snapshot is in progress.
      */
     void demand() {
         demanded = !underWay;

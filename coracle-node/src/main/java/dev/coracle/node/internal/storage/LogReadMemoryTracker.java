@@ -103,7 +103,7 @@ public final class LogReadMemoryTracker {
         return Math.max(readBytes, largestEntryBytes);
     }
 
-    /** Adjusts the budget that {@link #tryRead} reserved to the actual size of the entries read. */
+    /** Corrects the memory reservation made by {@link #tryRead}, now that the actual size of the entries is known. */
     void onRead(EntryFetch fetch, long readBytes, List<Entry> entries) {
         if (!shares.areLimited()) {
             return;

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OutstandingWrites {
     /**
-     * The factor by which the timeout for detecting a hung disk is multiplied while the log store is freeing disk
-     * space.
+     * While the log store is freeing disk space, a write may take this many times longer before the disk counts as
+     * hung.
      */
     private static final int ROOM_PATIENCE = 5;
 

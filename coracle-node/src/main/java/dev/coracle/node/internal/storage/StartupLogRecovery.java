@@ -41,8 +41,8 @@ public final class StartupLogRecovery {
                     found.lastIndex());
         }
         if (hardState.isEmpty() && settings.firstLeader != RawNode.NONE) {
-            // The node that the settings name as firstLeader becomes the leader of term 1 without an election. Record a
-            // vote for that node, so that this node cannot vote for another one in term 1.
+            // The configured firstLeader leads term 1 without an election. Record a vote for that node, so that this
+            // node cannot vote for another one in term 1.
             hardState = new HardState(1, settings.firstLeader, 0);
         }
         if (hardState.isEmpty() && found.snapshot().index() == 0) {

@@ -103,7 +103,8 @@ public final class StoredLog implements Storage {
     private final ArrayDeque<LogReadTask> waiting = new ArrayDeque<>();
 
     /**
-     * The reads that have failed temporarily since the last tick. They stay in {@link #fetching} until the next tick.
+     * The reads that have failed temporarily since the last tick. They count as in progress ({@link #fetching}) until
+     * the next tick retries them.
      */
     private final List<LogReadTask> postponed = new ArrayList<>();
 

@@ -22,8 +22,8 @@ public final class UnwrittenBytesTracker {
     private final OutstandingWrites writes;
     private final ArrayDeque<Charge> charges = new ArrayDeque<>();
 
-    // The total sizes of the proposed and received entries that the Raft core holds, and whose release from the memory
-    // budgets is not yet scheduled in "charges".
+    // The sizes of the newly proposed and newly received entries. They count against the memory budgets, and endTurn()
+    // has yet to schedule their release.
     private long proposed;
     private long received;
 

@@ -30,7 +30,10 @@ public sealed interface SnapshotWriterTask {
     /** A result that the snapshot writer sends back to the event loop. */
     sealed interface Result {}
 
-    /** The result of a {@link Clean}. {@code found} tells whether the snapshot {@code Clean.wanted} is in the store. */
+    /**
+     * The result of deleting snapshots in a {@link Clean} task. {@code found} tells whether the snapshot that the node
+     * is about to install ({@code Clean.wanted}) still exists.
+     */
     record Cleaned(boolean found) implements Result {}
 
     /** The result of writing or verifying a snapshot. */

@@ -34,14 +34,14 @@ public final class BatchResponseCollector {
 
     /**
      * Starts the timer that limits how long responses are delayed. This action is deferred until the thread has
-     * finished its current {@link FlushBatcher} of work. By then all responses have usually been sent, and the timer need not
-     * be started at all.
+     * finished its current batch of work (see {@link FlushBatcher}). By then all responses have usually been sent, and
+     * the timer need not be started at all.
      */
     private final FlushBatcher.Flush startTimer = this::startTimer;
 
     /**
-     * The positions of the requests that have no response yet and are not marked as long-running. This field and those
-     * below are guarded by this.
+     * The positions, within the batch, of the requests that have no response yet and are not marked as long-running.
+     * This field and those below are guarded by this.
      */
     private final BitSet expected;
 
@@ -51,12 +51,12 @@ public final class BatchResponseCollector {
 
     /**
      * Whether at least one response to this batch of requests has been sent. The first response matters for flow
-     * control: the caller allows only a limited number of batches that have had no response at all.
+     * control: the caller limits how many of its batches may be completely unanswered.
      */
     private boolean answered;
 
     /**
-     * Creates a collector for the responses to one bundle.
+     * Creates a collector for the responses to one bundle (a batch of requests).
      *
      * @param firstNumber the sequence number of the bundle's first request. The other requests are numbered
      *     consecutively

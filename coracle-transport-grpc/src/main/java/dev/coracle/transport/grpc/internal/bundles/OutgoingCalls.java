@@ -61,7 +61,7 @@ public final class OutgoingCalls {
     }
 
     /**
-     * The number of queued requests at which they are sent immediately as one bundle (a batch of requests), even if
+     * Once this many requests are queued, they are sent immediately as one bundle (a batch of requests), even if
      * earlier bundles are still awaiting a response. Waiting for more would gain little. The overhead per bundle is
      * already small at this size, and the leader merges all bundles that arrive during one disk sync anyway.
      */
@@ -95,14 +95,15 @@ public final class OutgoingCalls {
     /** The number of requests that have not ended. */
     private final AtomicInteger size = new AtomicInteger();
 
-    // The following fields are guarded by this. They have two invariants. Every pending request is in the queue
-    // "plain", in the queue "bundled", or in a frame in the map "sent". A timeout check is scheduled whenever a request
-    // is pending.
+    // The following fields are guarded by this. Every pending request is waiting to be sent singly ("plain"), waiting
+    // to be sent in a batch ("bundled"), or waiting for its response ("sent"). A timeout check is scheduled whenever a
+    // request is pending.
     private final FairRequestQueue plain = new FairRequestQueue(call -> 0);
     private final FairRequestQueue bundled = new FairRequestQueue(call -> call.clusterId);
 
     /**
-     * The sent frames, keyed by the number of their first request, which is a multiple of {@link RequestBatchCodec#MAX_REQUESTS}.
+     * The pending requests, grouped by the network frame in which they were sent. The key is the sequence number of the
+     * first request in the frame, which is a multiple of {@link RequestBatchCodec#MAX_REQUESTS}.
      */
     private final Map<Long, SentRequestBatch> sent = new LinkedHashMap<>();
 
@@ -148,7 +149,7 @@ public final class OutgoingCalls {
         };
     }
 
-    /** An upper bound for a request's size in a frame. */
+    /** Returns an upper bound for a request's encoded size. */
     public static int maxBytes(CallRequest request) {
         return OutgoingRequest.maxBytes(request);
     }
@@ -264,8 +265,8 @@ public final class OutgoingCalls {
                     onFrameEnded);
             sent.put(frame.firstNumber, frame);
             requests = frame.fill(queue, isBundle ? maxBundleBytes : CallPart.FRAME_BYTES);
-            // Count the batch of requests as awaiting a response only if it is still in "sent". It has already been
-            // removed from there if all its requests have completed.
+            // Count the batch as awaiting a response, unless all its requests have already ended, which removes it from
+            // "sent".
             if (isBundle && sent.containsKey(frame.firstNumber)) {
                 window.add(frame, requests);
             }
@@ -402,8 +403,9 @@ public final class OutgoingCalls {
             return;
         }
         CallException failure = GrpcStatusTranslator.toException(reply.status(), reply.refused(), true, address);
-        // Retire the connection if it leads to another cluster, unless the node is a multi-group host. A host reports
-        // "other cluster" for any group that it does not run, and the connection is still needed for its other groups.
+        // Stop using the connection if it leads to another cluster, unless the node is a multi-group host. A host
+        // reports "other cluster" for any group that it does not run, and the connection is still needed for its other
+        // groups.
         if (failure.isOtherCluster() && !servesManyGroups) {
             // Replace the connection. The new one resolves the host name again, and may reach the right cluster.
             link.retire();

@@ -29,10 +29,13 @@ final class OutgoingRequest extends CompletableFuture<byte[]> {
 
     final long deadlineNanos;
 
-    /** The number of frames that the connection had received when the request was made. */
+    /**
+     * The number of frames that the connection had received when the request was made. If the number is unchanged when
+     * the request times out, the connection may be dead.
+     */
     final long framesBefore;
 
-    /** An upper bound for the request's size in a frame. */
+    /** An upper bound for the request's encoded size. */
     final int maxBytes;
 
     /**
@@ -71,7 +74,7 @@ final class OutgoingRequest extends CompletableFuture<byte[]> {
         maxBytes = maxBytes(request);
     }
 
-    /** Returns an upper bound on a request's size in a frame, whether the request is sent alone or in a batch. */
+    /** Returns an upper bound on a request's encoded size, whether the request is sent alone or in a batch. */
     static int maxBytes(CallRequest request) {
         return 2 * CallPart.OVERHEAD_BYTES
                 + 3 * request.clusterKind().length()

@@ -25,8 +25,8 @@ final class RequestSendWindow {
     static final int BUNDLES = 2;
 
     /**
-     * How long a bundle (a batch of requests) may go without a response before it stops counting toward the send
-     * window. This keeps slow requests from delaying later ones.
+     * How long a bundle (a batch of requests) may go without a response before it stops counting toward the limit on
+     * unanswered bundles. This keeps slow requests from delaying later ones.
      */
     static final long OVERDUE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
@@ -45,12 +45,15 @@ final class RequestSendWindow {
      */
     private final Set<Long> overdue = new HashSet<>();
 
-    /** The number of requests in the window, which is the sum of {@link SentRequestBatch#counted} over all its bundles. */
+    /**
+     * The number of sent requests that count as unanswered: the sum of {@link SentRequestBatch#counted} over all
+     * tracked batches.
+     */
     private int requests;
 
     /**
-     * Adds a bundle (a batch of requests) that has been sent to the window. Does nothing if all its requests are for
-     * Raft groups that are marked as overdue.
+     * Starts to count a sent bundle (a batch of requests) as unanswered. Does nothing if all its requests are for Raft
+     * groups that are already known to be slow.
      */
     void add(SentRequestBatch bundle, List<CallRequest> sent) {
         bundle.counted = overdue.isEmpty()
@@ -79,8 +82,9 @@ final class RequestSendWindow {
     /**
      * Returns how much longer the queued requests may have to wait before they are sent, or 0 if they may be sent now.
      *
-     * <p>Requests normally wait while the send window is full. They are sent anyway once there are half as many queued
-     * requests as unanswered ones, because the leader may be delaying its next batch of log entries until they arrive.
+     * <p>Requests normally wait while too many batches are unanswered. They are sent anyway once there are half as many
+     * queued requests as unanswered ones, because the leader may be delaying its next batch of log entries until they
+     * arrive.
      *
      * @param manyGroups whether the remote node is a multi-group host
      */

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Tracks the requests that were sent in one frame, by position, until they complete. */
 final class SentRequestBatch {
-    /** The number of the frame's first request. The other requests are numbered consecutively. */
+    /** The sequence number of the first request in this batch. The other requests are numbered consecutively. */
     final long firstNumber;
 
     final boolean isBundle;

@@ -22,10 +22,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server side of a frame connection that carries one caller's requests, many per frame. Responses to a bundle (a
- * batch of requests) are sent together, and all other responses are sent as soon as they are ready. For backpressure,
- * the next frame is read only after all requests of the current frame have been dispatched, and only while the caller
- * keeps reading the responses.
+ * The server side of a connection that carries one caller's requests in Coracle's own framed protocol, many per frame.
+ * Responses to a bundle (a batch of requests) are sent together, and all other responses are sent as soon as they are
+ * ready. For backpressure, the next frame is read only after all requests of the current frame have been dispatched,
+ * and only while the caller keeps reading the responses.
  */
 public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
     /**

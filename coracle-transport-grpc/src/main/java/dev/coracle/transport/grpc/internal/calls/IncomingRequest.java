@@ -45,7 +45,7 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     private static final Status SHARE_USED_UP = Status.RESOURCE_EXHAUSTED.withDescription(
             "this group has used up its share of the host's pending requests: send it fewer requests at once");
 
-    /** Limits how much of the port's capacity for pending requests a single Raft group may use. */
+    /** Limits how much of the server's capacity for pending requests a single Raft group may use. */
     interface Shares {
         /**
          * Tries to reserve capacity for a request. If {@code reserved} is true, the request may use the capacity that

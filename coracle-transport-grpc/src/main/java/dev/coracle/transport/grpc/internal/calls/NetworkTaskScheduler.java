@@ -4,7 +4,10 @@ import dev.coracle.transport.grpc.internal.bundles.ConnectionScheduler;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import io.grpc.Deadline;
 
-/** Provides the clock and the timers for request batching, and runs their tasks on the transport's control threads. */
+/**
+ * Provides the clock and the timers for request batching, and runs their tasks on the transport's pool for non-blocking
+ * work.
+ */
 record NetworkTaskScheduler(NetworkThreads threads) implements ConnectionScheduler {
     @Override
     public long nanoTime() {

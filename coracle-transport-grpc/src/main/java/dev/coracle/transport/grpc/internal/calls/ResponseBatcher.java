@@ -34,7 +34,7 @@ public final class ResponseBatcher {
     /**
      * Creates a batcher for one connection.
      *
-     * @param executor sends the batched parts
+     * @param executor sends the batched responses
      * @param isReady whether the connection is writable; call {@link #resume} when it becomes writable again
      * @param frames sends one frame
      */
@@ -53,8 +53,8 @@ public final class ResponseBatcher {
     }
 
     /**
-     * Queues responses for sending. If the calling thread is inside a {@link FlushBatcher}, which collects output to flush it
-     * together, sending is deferred until the burst ends.
+     * Queues responses for sending. If the calling thread is handling a batch of work in a {@link FlushBatcher},
+     * sending is deferred until that batch ends.
      *
      * @param alone true if no other response is expected soon. The calling thread then sends the responses itself,
      *     instead of waking another thread
@@ -67,9 +67,8 @@ public final class ResponseBatcher {
         synchronized (queue) {
             queue.addAll(parts);
         }
-        // Defer sending until the end of the current Burst, but only while the queued responses do not fill a frame.
-        // Once a frame is full, waiting cannot improve the batching, and the queued responses would keep using the
-        // port's limited memory.
+        // Defer sending until this thread has finished its batch of work, unless the queued responses already fill a
+        // frame. Waiting would then gain nothing, and would tie up the server's limited memory for responses.
         if (queuedBytes.addAndGet(bytes) < CallPart.FRAME_BYTES && FlushBatcher.defer(flush)) {
             return;
         }

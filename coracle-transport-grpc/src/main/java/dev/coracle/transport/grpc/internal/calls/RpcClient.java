@@ -128,8 +128,8 @@ public final class RpcClient {
     }
 
     /**
-     * Checks whether a request is small enough for the shared frame connection, where a large request would delay the
-     * others.
+     * Checks whether a request is small enough for the shared non-gRPC connection, where a large request would delay
+     * the others.
      */
     private boolean isSmall(CallRequest call) {
         return call.payload().array().length <= CallPart.FRAME_BYTES / 2
@@ -195,8 +195,8 @@ public final class RpcClient {
     }
 
     /**
-     * Opens a frame connection for requests to the address, unless such a connection exists or an attempt to open one
-     * failed recently.
+     * Opens a connection to the address for requests in Coracle's own framed protocol, unless such a connection exists
+     * or an attempt to open one failed recently.
      */
     private synchronized void openFrames(String address, SocketAddress remote) {
         streams.values().removeIf(OutgoingCallStream::isReplaceable);
@@ -213,7 +213,7 @@ public final class RpcClient {
         threads.completesBundlesInline = true;
     }
 
-    /** Returns whether requests to an address use the framed protocol. */
+    /** Returns whether requests to an address use Coracle's own framed protocol instead of gRPC. */
     public boolean usesFrames(String address) {
         OutgoingCallStream stream = streams.get(address);
         return stream != null && stream.isOpen();

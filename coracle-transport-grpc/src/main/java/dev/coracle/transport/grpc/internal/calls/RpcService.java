@@ -95,9 +95,9 @@ public final class RpcService implements RequestDispatcher.Handler {
 
     private @Nullable Status refusal(CallRequest request, LocalGroupRegistration group, Connection connection) {
         Admission admission = config.admission;
-        // For a request to the root group, check that the cluster runs the kind of application that the caller expects.
-        // Other groups need no check, because their callers must first have asked the root group for the group's
-        // cluster ID.
+        // For a request to the root group (the transport's main Raft group), check that the cluster runs the kind of
+        // application that the caller expects. Other groups need no check, because their callers must first have asked
+        // the root group for the group's cluster ID.
         Verdict kind =
                 group.id == LocalGroupRegistration.ROOT ? admission.admitKind(request.clusterKind()) : Verdict.ACCEPTED;
         if (!kind.isAccepted()) {

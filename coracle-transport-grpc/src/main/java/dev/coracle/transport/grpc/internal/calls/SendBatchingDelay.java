@@ -23,7 +23,10 @@ final class SendBatchingDelay {
 
     private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** The time until which the sender does not yield the CPU to fill frames. */
+    /**
+     * The time until which the sender thread sends immediately, instead of yielding the CPU so that other threads can
+     * queue more data.
+     */
     private Deadline pauseEnd = Deadline.after(0, TimeUnit.NANOSECONDS);
 
     /**

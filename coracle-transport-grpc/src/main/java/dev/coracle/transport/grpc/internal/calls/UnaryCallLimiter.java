@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Limits, per address, the number of unary gRPC calls that the node may not have read yet. Further requests are queued
- * here, and are sent over a frame connection instead if one opens in the meantime. Thread-safe; no request is sent or
- * completed while the lock is held.
+ * here, and are sent over a frame connection (Coracle's own protocol, without gRPC) instead if one opens in the
+ * meantime. Thread-safe; no request is sent or completed while the lock is held.
  *
  * <p>The limit is needed because a unary call costs the node's network thread far more than a request in a frame.
  * Without it, a busy client that has lost its frame connection would keep the node from serving anyone else.
@@ -35,14 +35,17 @@ final class UnaryCallLimiter {
     private static final int MAX_ADDRESSES = 256;
 
     /**
-     * A request that can be sent either over a frame connection or as a unary gRPC call.
+     * A request that can be sent either over Coracle's own framed protocol or as a unary gRPC call.
      *
      * <p>A request that has waited in the queue is still sent with its full timeout, and a separate timer cancels it at
      * its original deadline. The remaining time could be very short, and a call that timed out so quickly could make a
      * healthy connection look dead.
      */
     interface Request {
-        /** Sends the request over a frame connection. Returns null without sending if that is not possible now. */
+        /**
+         * Sends the request over Coracle's own framed protocol instead of gRPC. Returns null without sending if that is
+         * not possible now.
+         */
         @Nullable
         CompletableFuture<byte[]> maybeSendInFrame();
 
@@ -88,8 +91,8 @@ final class UnaryCallLimiter {
     }
 
     /**
-     * Sends a request, or queues it if too many calls are unconfirmed. The caller must bound the queue, and may cancel
-     * the future.
+     * Sends a request, or queues it if the node may still have too many earlier calls to read. The caller must bound
+     * the queue, and may cancel the future.
      */
     CompletableFuture<byte[]> call(String address, Duration timeout, Request request) {
         Window window;
@@ -137,8 +140,8 @@ final class UnaryCallLimiter {
         private final Set<WaitingCall> queue = new LinkedHashSet<>();
 
         /**
-         * The sequence number of the most recently started call. It never exceeds {@link #confirmed} by more than
-         * {@link #MAX_UNCONFIRMED}.
+         * The sequence number of the most recently started call. It is at most {@link #MAX_UNCONFIRMED} ahead of the
+         * last call that the node is known to have read ({@link #confirmed}).
          */
         private long started;
 
@@ -148,7 +151,7 @@ final class UnaryCallLimiter {
          */
         private long confirmed;
 
-        /** Whether connecting to the address has failed. If so, this window no longer accepts or sends requests. */
+        /** Whether connecting to the address has failed. If so, this object no longer accepts or sends requests. */
         private boolean failed;
 
         /** Whether a thread is sending the queued requests. No other thread starts a call meanwhile. */
@@ -215,8 +218,8 @@ final class UnaryCallLimiter {
                 synchronized (windows) {
                     unsent = failed ? List.of() : List.copyOf(queue);
                     failed = true;
-                    // Remove this window from the map, so that later requests get a new one. The other calls on the
-                    // failed connection will fail too, and their failures must not affect the later requests.
+                    // Give later requests to this address a new flow-control window. The other calls on the failed
+                    // connection will fail too, and their failures must not affect the later requests.
                     windows.remove(address, this);
                 }
                 for (WaitingCall call : unsent) {
@@ -230,8 +233,8 @@ final class UnaryCallLimiter {
         }
 
         /**
-         * Sends as many queued requests as the window allows. If the window is full, sends a probe call, whose response
-         * will open the window. Called after each change of the window's state.
+         * Sends as many queued requests as the limit on unread calls allows. At the limit, sends a probe: a call whose
+         * response shows that the node has read all earlier calls. Called after each change of the flow-control state.
          */
         void resume() {
             synchronized (windows) {
@@ -291,7 +294,8 @@ final class UnaryCallLimiter {
                 probing = true;
             }
             // When the probe ends, assume that the node has read all earlier calls, even if the probe timed out.
-            // Otherwise the window of a very slow connection would stay full, and no more requests would be sent.
+            // Otherwise a very slow connection would stay at its limit of unread calls, and no more requests would be
+            // sent.
             CompletableFuture<?> unused = reply.whenComplete((bytes, failure) -> {
                 onCallEnded(earlierCalls, failure);
                 synchronized (windows) {
@@ -314,7 +318,9 @@ final class UnaryCallLimiter {
         }
     }
 
-    /** A request that is waiting because its window was full, and the future of its response. */
+    /**
+     * A request that is queued because the node may have too many unread calls. It is also the future of the response.
+     */
     private final class WaitingCall extends CompletableFuture<byte[]> {
         private final Window window;
         private final Future<?> timer;

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Makes unary gRPC calls. It also acts on what a call reveals about its connection, for example that the connection
- * failed or that the node supports frame connections. Thread-safe.
+ * failed or that the node supports Coracle's own framed protocol. Thread-safe.
  */
 final class UnaryCallSender {
     private final NetworkThreads threads;

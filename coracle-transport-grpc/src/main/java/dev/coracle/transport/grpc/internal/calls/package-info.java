@@ -1,5 +1,5 @@
 /**
- * Requests and their replies, on the client and on the server, over gRPC and over frames.
+ * Requests and their replies, on the client and on the server, over gRPC and over Coracle's own framed protocol.
  *
  * <p>It may use the value types and callback interfaces of the API, and {@code support}, {@code tls}, {@code wire},
  * {@code bundles}, {@code frames}, {@code dial}, {@code port} and {@code local}.

@@ -182,7 +182,7 @@ public final class Dialer {
 
     /**
      * Sets the listener that {@link #forget} calls with the address. This class caches only gRPC channels, so the
-     * listener must close any frame connections to that address.
+     * listener must close any non-gRPC connections to that address.
      */
     public void onForget(Consumer<String> listener) {
         onForget = listener;
@@ -211,7 +211,7 @@ public final class Dialer {
     }
 
     /**
-     * Creates a call that opens a frame connection when it is started.
+     * Creates a call that uses Coracle's own framed protocol instead of gRPC. It connects when it is started.
      *
      * @param target the configured {@code host:port}, which the peer's certificate must match
      * @param executor runs the listener's callbacks in order; a direct executor runs them on an event loop, where they
@@ -224,7 +224,8 @@ public final class Dialer {
     }
 
     /**
-     * Opens the socket of a frame connection. A failure to connect is reported to the connection's {@code Receiver}.
+     * Opens a socket for Coracle's own framed protocol. A failure to connect is reported to the connection's
+     * {@code Receiver}.
      *
      * @param named the configured address, which the peer's certificate must match
      */

@@ -40,7 +40,9 @@ import org.slf4j.LoggerFactory;
 public final class FrameConnection extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
 
-    /** The preface of a message stream: the protocol's name and the number of the service. */
+    /**
+     * The first bytes that a client sends on a connection for Raft messages: the protocol's name and a service number.
+     */
     public static final byte[] PREFACE = "Coracle\1".getBytes(StandardCharsets.US_ASCII);
 
     /** The first bytes that a client sends on a connection that carries RPC requests. */
@@ -75,7 +77,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     /** The initial limit on the memory that is allocated for a frame's body before the body has arrived. */
     private static final int INITIAL_ALLOCATION_BYTES = 64 << 10;
 
-    /** How long the peer has to close the connection after {@link #finish}. */
+    /** How long the peer has to close the connection after this side has shut down its output with {@link #finish}. */
     private static final int LINGER_SECONDS = 10;
 
     /**
@@ -124,7 +126,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     /** The bytes that the event loop has yet to write. */
     private final AtomicLong queuedBytes = new AtomicLong();
 
-    /** A buffer that the receiver has returned for reuse from another thread. */
+    /** A receive buffer that another thread has finished reading and has returned for reuse. */
     private final AtomicReference<byte @Nullable []> recycled = new AtomicReference<>();
 
     // The send buffer, which is reused between frames. Guarded by this.
@@ -178,7 +180,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         return new FrameConnection(receiver, maxFrameBytes, Unpooled.buffer().writeBytes(preface));
     }
 
-    /** Creates the server side, after the preface has been read. */
+    /** Creates the server side of a connection, after the initial bytes that select the service have been read. */
     static FrameConnection accepted(Receiver receiver, int maxFrameBytes) {
         return new FrameConnection(receiver, maxFrameBytes, null);
     }
@@ -302,7 +304,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
      */
     private boolean write(int size, Consumer<ByteBuffer> content, LazilySerializedPayload payload) {
         // Large frames use Netty's pooled memory, which creates thread-local caches. To keep those caches off
-        // application threads, ClassLoaderLeakGuard moves the write to a helper thread if necessary.
+        // application threads, ClassLoaderLeakGuard removes them after the write.
         return size > MAX_REUSED_BYTES
                 ? ClassLoaderLeakGuard.call(() -> writeOrQueue(size, content, payload))
                 : writeOrQueue(size, content, payload);

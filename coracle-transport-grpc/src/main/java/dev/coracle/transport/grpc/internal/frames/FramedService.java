@@ -28,7 +28,7 @@ public record FramedService(
         this(preface, maxFrameBytes, () -> Runnable::run, handler);
     }
 
-    /** Starts serving a connection whose preface has been read. */
+    /** Starts serving a connection, after the initial bytes that select this service have been read. */
     public FrameConnection accept(Attributes attributes) {
         return new FramedServerCall(attributes, maxFrameBytes, executors.get(), handler).connection;
     }

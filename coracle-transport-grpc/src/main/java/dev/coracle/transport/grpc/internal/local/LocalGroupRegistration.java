@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
  * attached again, it gets a new instance.
  */
 public final class LocalGroupRegistration {
-    /** The id of a host's root group, and of a single member's only group. */
+    /**
+     * The ID of the transport's main Raft group: a standalone member's only group, or the group that manages a cluster
+     * of multi-group hosts.
+     */
     public static final long ROOT = 0;
 
     /**

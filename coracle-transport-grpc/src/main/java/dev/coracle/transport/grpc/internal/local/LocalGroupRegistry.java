@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class LocalGroupRegistry {
-    /** The root group. Its inbox is started and closed with the transport. */
+    /** The transport's main Raft group. Message delivery to it starts and stops with the transport. */
     public final LocalGroupRegistration root;
 
     private final GrpcSettings config;
@@ -33,7 +33,7 @@ public final class LocalGroupRegistry {
     }
 
     /**
-     * Adds a group. If {@link #close} has already been called, the new group's inbox is closed immediately.
+     * Adds a group. If {@link #close} has already been called, no messages are delivered to the new group.
      *
      * @throws IllegalArgumentException if the group ID or cluster ID is in use, or the member belongs to another host
      */
@@ -94,7 +94,7 @@ public final class LocalGroupRegistry {
         return null;
     }
 
-    /** Closes the inboxes of all groups. */
+    /** Stops delivering messages to all groups. */
     public synchronized void close() {
         byId.values().forEach(group -> group.inbox.close());
     }

@@ -43,8 +43,8 @@ public final class PeerHandshakeValidator {
     }
 
     /**
-     * Checks a peer's handshake. If the handshake is accepted, the connection is from then on subject to the port's
-     * limits for cluster members instead of those for clients.
+     * Checks a peer's handshake. If it is accepted, the connection counts toward the server's limit on connections from
+     * cluster members, instead of the limit for clients.
      */
     public Verdict checkHandshake(Handshake handshake, Attributes attributes) {
         Verdict verdict = verdictFor(handshake, AcceptedConnection.describe(attributes));

@@ -43,7 +43,7 @@ public final class PendingReplies {
     private final Executor handlers;
     private final Runnable disconnect;
 
-    /** The bytes that this connection holds in each pool; {@link #bytes} is their sum. */
+    /** The bytes that this connection's unsent responses use in each memory pool. {@link #bytes} is their sum. */
     private final Map<Pool, Long> bytesByPool = new HashMap<>();
 
     private long bytes;
@@ -61,8 +61,8 @@ public final class PendingReplies {
     private final Map<Query, Future<?>> deadlines = new HashMap<>();
 
     /**
-     * The memory pool that was full when a command's response had to be dropped, or null if there is none or the pool
-     * has capacity again.
+     * The full memory pool that caused a command's response to be dropped. Null if no response was dropped, or if the
+     * pool has free space again.
      */
     private volatile @Nullable Pool exhausted;
 

@@ -290,7 +290,7 @@ public final class ProtocolDetector {
                                 Grpc.TRANSPORT_ATTR_SSL_SESSION,
                                 tlsHandler.engine().getSession());
                     }
-                    // Removing this decoder forwards the bytes after the preface to the frame connection.
+                    // Removing this decoder passes the remaining received bytes on to the service's connection handler.
                     channel.pipeline()
                             .addLast(service.accept(attributes.build()))
                             .remove(this);

@@ -7,7 +7,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * large replies, so that slow readers of large replies cannot displace the results of ordinary commands. Thread-safe.
  */
 public final class ReplyMemoryLimiter {
-    /** The default budget. All transports in the process share it, because they share the heap. */
+    /** The default memory limit for replies. All transports in the process share it, because they share the heap. */
     public static final ReplyMemoryLimiter PROCESS =
             new ReplyMemoryLimiter(Runtime.getRuntime().maxMemory() / 8);
 

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * for all calls concurrently. Thread-safe.
  */
 public final class RequestMemoryLimiter extends ServerStreamTracer.Factory {
-    /** The default budget. All transports in the process share it, because they share the heap. */
+    /** The default memory limit for requests. All transports in the process share it, because they share the heap. */
     public static final RequestMemoryLimiter PROCESS =
             new RequestMemoryLimiter(Runtime.getRuntime().maxMemory() / 8);
 
@@ -30,8 +30,8 @@ public final class RequestMemoryLimiter extends ServerStreamTracer.Factory {
     }
 
     /**
-     * Returns this budget if its limit is at least {@code bytes}. Otherwise returns a new, independent budget with a
-     * limit of {@code bytes}.
+     * Returns this limiter if it allows at least {@code bytes}. Otherwise returns a new, independent limiter of that
+     * size.
      */
     public RequestMemoryLimiter atLeast(long bytes) {
         return bytes <= maxBytes ? this : new RequestMemoryLimiter(bytes);
@@ -63,8 +63,8 @@ public final class RequestMemoryLimiter extends ServerStreamTracer.Factory {
     }
 
     /**
-     * Starts charging the current gRPC call's incoming bytes to the budget. If the budget is exceeded, {@code refuse}
-     * runs once, on the call's event loop.
+     * Starts counting the current gRPC call's incoming bytes against the memory limit. If the limit is exceeded,
+     * {@code refuse} runs once, on the call's event loop.
      */
     public static void limitCurrentCall(Runnable refuse) {
         ACCOUNT.get().refuse = refuse;
@@ -76,7 +76,7 @@ public final class RequestMemoryLimiter extends ServerStreamTracer.Factory {
     }
 
     private final class Account extends ServerStreamTracer {
-        /** The action that refuses the call, or null while the call is not counted against the budget. */
+        /** The action that refuses the call, or null while the call is not counted against the memory limit. */
         private volatile @Nullable Runnable refuse;
 
         private long bytes;

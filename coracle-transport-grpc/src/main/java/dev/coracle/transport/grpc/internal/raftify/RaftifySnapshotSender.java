@@ -64,7 +64,8 @@ public final class RaftifySnapshotSender extends OutgoingSnapshot {
         Attempt attempt = new Attempt(from, target, channel, newCall);
         newCall.start(attempt, new Metadata());
         newCall.request(2);
-        // Publish the call only after starting it. Other threads may then cancel it, which is unsafe during start().
+        // Make the call visible to other threads only after starting it. They may then cancel it, which is unsafe
+        // during start().
         call = newCall;
         String reason = cancelReason();
         if (reason != null) {

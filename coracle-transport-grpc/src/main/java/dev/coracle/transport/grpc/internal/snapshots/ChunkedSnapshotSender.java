@@ -69,7 +69,7 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
      */
     private long heldBytes = -1;
 
-    /** Whether the last frame connection got no reply. Retries then use gRPC. */
+    /** Whether the last attempt over Coracle's own framed protocol got no reply. Retries then use gRPC. */
     private volatile boolean framesFailed;
 
     private int attemptsWithoutProgress;
@@ -242,8 +242,8 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
         private volatile ProgressWatchdog watchdog;
 
         /**
-         * The receiver's reply that describes the part of the snapshot that it already has. Null unless that part still
-         * has to be verified.
+         * The receiver's report of how much of the snapshot it already has. Null unless that data still has to be
+         * compared with the local snapshot by checksum.
          */
         private @Nullable SnapshotReply unchecked;
 
@@ -409,8 +409,8 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
 
         private void sendNext() throws IOException {
             long before = source.position();
-            // The chunk's buffer may be reused only on a frame connection (channel == null), which encodes the chunk
-            // before sendMessage returns. gRPC may encode it later.
+            // The chunk's buffer may be reused only with Coracle's own framed protocol (channel == null), which encodes
+            // the chunk before sendMessage returns. gRPC may encode it later.
             ByteBuffer piece = source.read(source.size(), channel == null);
             if (piece.hasRemaining()) {
                 call.sendMessage(LazilySerializedPayload.of(SnapshotChunk.CODEC, SnapshotChunk.of(before, piece)));

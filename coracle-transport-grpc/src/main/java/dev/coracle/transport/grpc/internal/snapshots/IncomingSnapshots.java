@@ -35,7 +35,8 @@ public final class IncomingSnapshots {
     private static final int MAX_QUEUED = 64;
 
     /**
-     * How long an interrupted transfer may wait for its sender to reconnect before a queued connection may replace it.
+     * How long an interrupted transfer may wait for its sender to reconnect before a queued transfer may take its
+     * place.
      */
     private static final long RESUME_GRACE_MILLIS = 2_000;
 
@@ -178,7 +179,10 @@ public final class IncomingSnapshots {
         all.forEach(SnapshotReceiver::retry);
     }
 
-    /** Drops the transfers of a group whose inbox was closed. Waits while one of them writes to the disk. */
+    /**
+     * Discards the incoming snapshots of a Raft group that has been closed. Waits if one of them is being written to
+     * disk.
+     */
     public void drop(LocalGroupRegistration group) {
         abortIf(transfer -> transfer.group.equals(group));
     }

@@ -210,8 +210,8 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
         watchAnew(SlowDiskTimeouts.allowFor(begin.held().heldBytes(), config.snapshotStallTimeout));
         send(begin.held());
         if (ended) {
-            // The gRPC call ended while retry() was running. Its cleanup may have run before this receiver had the
-            // transfer, so release the transfer here.
+            // The gRPC call ended while retry() was starting the snapshot transfer. The call's cleanup may have missed
+            // the transfer, so release it here.
             release(false);
         } else {
             call.request(1);

@@ -61,7 +61,8 @@ public final class InboundStream {
     private final SynchronizationContext serial;
 
     /**
-     * The peer's handshake, or null until the peer has been accepted. Set once, by a task that runs in {@code serial}.
+     * The peer's handshake, or null until the peer has been accepted. Set once, by a task on the {@code serial}
+     * executor.
      */
     private volatile @Nullable Handshake handshake;
 
@@ -154,7 +155,7 @@ public final class InboundStream {
 
     /**
      * Decodes a frame, and returns a task that delivers its messages. This method may be called on any thread, but the
-     * task must run in {@code serial}.
+     * task must run on the {@code serial} executor.
      */
     private Runnable decode(ByteBuffer frame, long sender) throws CodecException {
         if (config.host) {
@@ -250,8 +251,8 @@ public final class InboundStream {
                 return;
             }
         }
-        // Deliver all batches in one Burst, which defers flushing until the end, so that the responses of all groups
-        // are sent in one frame.
+        // Defer flushing until the messages of all Raft groups have been delivered, so that their responses are sent
+        // together.
         FlushBatcher.runUnwatched(batches.size(), () -> batches.forEach(this::offerOrDrop));
         call.request(1);
     }

@@ -46,8 +46,8 @@ public final class InboundStreams {
     }
 
     /**
-     * Returns the IP address of the given peer if it has a stream open to this node over a frame connection. Returns
-     * null if the peer has no open stream, or uses gRPC.
+     * Returns the IP address of the given peer if it has a stream open to this node over Coracle's own framed protocol.
+     * Returns null if the peer has no open stream, or uses gRPC.
      */
     public @Nullable InetAddress sourceOf(long node) {
         InboundStream stream = streams.get(node);

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MultiGroupSendQueue implements SendQueue {
     /**
-     * The size in bytes up to which one group's queue (lane) is exempt from the queue limits and is served before the
-     * longer queues.
+     * A Raft group with at most this many queued bytes is exempt from the queue limits, and is served before groups
+     * with longer queues.
      */
     private static final int SMALL_LANE_BYTES = 4 << 10;
 

@@ -57,7 +57,7 @@ public abstract class PeerLink {
 
     private final int maxMessageBytes;
 
-    // Accessed only by tasks that run in "serial", one at a time.
+    // Accessed only by tasks on the "serial" executor, which run one at a time.
     protected @Nullable String address;
 
     boolean closed;
@@ -72,7 +72,8 @@ public abstract class PeerLink {
     /** The failure reasons already logged during this outage, so that retries do not repeat them. */
     private final Set<String> loggedReasons = new HashSet<>();
 
-    @SuppressWarnings("this-escape") // Safe: this::restart runs only after a task fails, and none has started.
+    // Leaking "this" is safe: restart() is called only after a task fails, and no task has started yet.
+    @SuppressWarnings("this-escape")
     protected PeerLink(GrpcSettings config, SendQueue queue, SingleThreadScheduler scheduler, long peer) {
         this.config = config;
         this.queue = queue;
@@ -95,8 +96,8 @@ public abstract class PeerLink {
     protected abstract boolean isConnected();
 
     /**
-     * Returns the address at which the peer accepts snapshots over a frame connection, or null if it is not known to
-     * accept them. Thread-safe.
+     * Returns the address at which the peer accepts snapshots over Coracle's own framed protocol, or null if it is not
+     * known to accept them. Thread-safe.
      */
     public abstract @Nullable SocketAddress snapshotAddress();
 

@@ -41,7 +41,7 @@ public interface SendQueue {
 
     boolean isEmpty();
 
-    /** Removes as many items as one frame holds, and at least one. */
+    /** Removes as many queued messages as fit into one network frame, but at least one, and returns that frame. */
     LazilySerializedPayload nextFrame();
 
     /** Drops all items. */

@@ -77,7 +77,7 @@ public final class StreamingPeerLink extends PeerLink {
 
     private final Supplier<@Nullable InetAddress> source;
 
-    /** Whether the last attempt used the peer's host name and was not accepted. */
+    /** Whether the last connection attempt used the peer's host name, rather than a guessed IP address, and failed. */
     private boolean nameFailed;
 
     /**
@@ -248,8 +248,8 @@ public final class StreamingPeerLink extends PeerLink {
                 && remote != null) {
             finish();
             beginFrames(attempt.target, attempt.channel, remote, null);
-            // The link is switching from gRPC to a frame connection. Keep reading from the gRPC call, because an unread
-            // response would keep that call open and its buffer allocated.
+            // The link is switching from gRPC to Coracle's own framed protocol. Keep reading from the gRPC call,
+            // because an unread response would keep that call open and its buffer allocated.
             attempt.call.request(1);
         } else if (verdict.isAccepted()) {
             snapshotAddress = reply.frames() >= HandshakeReply.SNAPSHOTS ? attempt.framed : null;
@@ -376,7 +376,7 @@ public final class StreamingPeerLink extends PeerLink {
         final ProgressWatchdog watchdog;
         final long generation = dialer.generation();
 
-        /** The remote address of a frame connection; null for gRPC. */
+        /** The remote address if this attempt uses Coracle's own framed protocol, or null if it uses gRPC. */
         final @Nullable SocketAddress framed;
 
         /**

@@ -68,7 +68,7 @@ public final class BandwidthLimiter {
         return false;
     }
 
-    /** Adds tokens to the bucket, and grants permission to the waiting callers for which there are now enough. */
+    /** Adds tokens to the bucket, and lets waiting callers proceed while tokens remain. */
     void refill() {
         List<Runnable> granted = new ArrayList<>();
         synchronized (this) {

@@ -73,12 +73,12 @@ public final class NetworkThreads {
         grpcLoops = grpcThreads == 0 ? eventLoops : newEventLoops("coracle-net-grpc", grpcThreads);
     }
 
-    /** The threads of a client that opens no port. */
+    /** Creates the threads for a client, which does not listen on a port. */
     public static NetworkThreads ofClient() {
         return new NetworkThreads(1, 0, false, CALL_THREADS);
     }
 
-    /** The threads of a single member, or of a host with many groups. */
+    /** Creates the threads for a standalone member, or for a host with many Raft groups. */
     public static NetworkThreads ofNode(int ioThreads, int grpcThreads, boolean host) {
         return new NetworkThreads(ioThreads, grpcThreads, true, host ? HOST_CALL_THREADS : CALL_THREADS);
     }
@@ -130,8 +130,8 @@ public final class NetworkThreads {
     }
 
     /**
-     * Runs {@code work}, which processes all requests or responses that arrived in one frame. Its output is collected
-     * in a {@code Burst}, and flushed once at the end. Called on an event loop.
+     * Runs {@code work}, which processes all requests or responses that arrived in one frame. Its output is flushed
+     * once at the end. Called on an event loop.
      *
      * @param pool the executor that runs the work. If null, the work runs on the calling thread, and must not block
      */

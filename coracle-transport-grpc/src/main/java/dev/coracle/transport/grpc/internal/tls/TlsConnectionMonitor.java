@@ -21,8 +21,9 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Monitors one TLS connection, for gRPC or frames. It reports why the connection fails, and closes it when the peer's
- * certificate authority is no longer trusted. This handler sits directly after the TLS handler.
+ * Monitors one TLS connection, for gRPC or Coracle's own framed protocol. It reports why the connection fails, and
+ * closes it when the peer's certificate authority is no longer trusted. This handler sits directly after the TLS
+ * handler.
  */
 public final class TlsConnectionMonitor extends ChannelDuplexHandler {
     private static final long CHECK_MILLIS = 1_000;
@@ -44,7 +45,7 @@ public final class TlsConnectionMonitor extends ChannelDuplexHandler {
     private boolean failed;
 
     /**
-     * Creates a guard for one connection.
+     * Creates a monitor for one connection.
      *
      * @param failures receives the first failure of an accepted connection; null for an outgoing connection, whose
      *     calls report failures

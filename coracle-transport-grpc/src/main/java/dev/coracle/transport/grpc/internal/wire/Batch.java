@@ -20,7 +20,10 @@ import java.util.List;
  *     otherwise 0
  */
 public record Batch(long group, List<Message> messages, List<byte[]> notes, long noteSender, long noteReceiver) {
-    /** Creates a batch whose {@code noteSender} and {@code noteReceiver} are 0. */
+    /**
+     * Creates a batch that names no sender or receiver for its notes (auxiliary data). Only multi-group hosts need
+     * those IDs.
+     */
     public Batch(long group, List<Message> messages, List<byte[]> notes) {
         this(group, messages, notes, 0, 0);
     }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param refused whether the node refused the request without executing it
  * @param text the description of a failure
  * @param payload an encoded {@link CallRequest}, or the bytes of the response
- * @param bundle the requests of a {@link RequestBatchCodec}, which are sent instead of the payload
+ * @param bundle a batch of requests, which {@link RequestBatchCodec} encodes and which is sent instead of the payload
  * @param release a callback that runs when the part has been written to the socket or discarded; it is not transmitted
  */
 public record CallPart(
@@ -39,18 +39,18 @@ public record CallPart(
     public static final int FRAME_BYTES = 48 << 10;
 
     /**
-     * The {@code code} of a part that carries a {@link RequestBatchCodec} (a batch of requests). The responses to those requests
-     * are numbered consecutively, starting with this part's {@code number}.
+     * The {@code code} of a message that carries a batch of requests; see {@link RequestBatchCodec}. The responses to
+     * those requests are numbered consecutively, starting with this message's {@code number}.
      */
     public static final int BUNDLE = 1;
 
     /**
-     * The code of an interim response, which says that a bundled request will take a long time. The real response
+     * The code of an interim response, which says that one request of a batch will take a long time. The real response
      * follows later.
      */
     public static final int WAITING = 100;
 
-    /** A {@code release} callback that does nothing, for a part that has not reserved any memory. */
+    /** A {@code release} callback that does nothing, for a request or response that has not reserved any memory. */
     public static final Runnable NO_RELEASE = () -> {};
 
     /** An upper bound for the encoded size of a request or response, excluding its payload and its text. */
@@ -102,8 +102,8 @@ public record CallPart(
     }
 
     /**
-     * Returns an upper bound for this part's encoded size. The bound does not hold if the part carries a bundle (a
-     * batch of requests).
+     * Returns an upper bound for the encoded size of this request or response. The bound does not hold for a batch of
+     * requests.
      */
     public long maxBytes() {
         return OVERHEAD_BYTES + payload.length + (long) MAX_CHARACTER_BYTES * text.length();
@@ -150,8 +150,8 @@ public record CallPart(
                     case 3 -> refused = in.bool("CallPart.refused");
                     case 4 -> text = in.string("CallPart.text");
                     case 5 -> {
-                        // BUNDLE has the same numeric value as gRPC's status CANCELLED. A CANCELLED response has no
-                        // payload, so a payload with this code is always a bundle.
+                        // BUNDLE, the code for a batch of requests, has the same value as gRPC's status CANCELLED. A
+                        // CANCELLED response has no payload, so a payload with this code is always a batch.
                         if (code == BUNDLE) {
                             bundle = in.message(RequestBatchCodec.CODEC, "CallPart.payload");
                         } else {

@@ -30,7 +30,8 @@ public final class GrpcMethods {
     public static final Method MESSAGES = new Method(PEER_SERVICE, "Messages", MethodType.BIDI_STREAMING);
 
     /**
-     * Sends a {@link SnapshotHead} and chunks; returns a {@link SnapshotReply} after the head and after the last chunk.
+     * The streaming method that transfers a snapshot. The caller sends a {@link SnapshotHead} and then the data in
+     * chunks. The receiver sends a {@link SnapshotReply} after the header and after the last chunk.
      */
     public static final Method SNAPSHOT = new Method(PEER_SERVICE, "Snapshot", MethodType.BIDI_STREAMING);
 

@@ -14,7 +14,10 @@ import java.util.List;
 public final class HandshakeCodec extends Codec<Handshake> {
     public static final Codec<Handshake> INSTANCE = new HandshakeCodec();
 
-    /** "Coracle" and a zero byte. Any other value indicates a different protocol. */
+    /**
+     * The magic number that identifies a handshake: "Coracle" and a zero byte. Any other value indicates a different
+     * protocol.
+     */
     private static final long MAGIC = 0x43_6f_72_61_63_6c_65_00L;
 
     private HandshakeCodec() {

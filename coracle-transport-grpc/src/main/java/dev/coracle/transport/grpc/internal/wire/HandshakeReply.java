@@ -15,7 +15,7 @@ import java.io.IOException;
  *
  * @param verdict whether the handshake is accepted, and the reason if it is refused
  * @param incarnation the unique ID of the responding node's data directory
- * @param frames which traffic the responding node accepts over frame connections: {@link #MESSAGES},
+ * @param frames which traffic the responding node accepts over Coracle's own framed protocol: {@link #MESSAGES},
  *     {@link #SNAPSHOTS}, or 0 for none
  */
 public record HandshakeReply(Verdict verdict, long incarnation, long frames) {
