@@ -143,13 +143,14 @@ public interface EntityAdmin {
     }
 
     /**
-     * Rewrites the stored states, table rows and timers of all entities in the schemas of the running version, while the
-     * shards keep serving. Call this method after all hosts run that version. If the migration is interrupted, calling the
-     * method again continues the migration. Canceling the future stops the migration.
+     * Rewrites the stored states, table rows and timers of all entities in the schemas of the running version, while
+     * the shards keep serving. Call this method after all hosts run that version. If the migration is interrupted,
+     * calling the method again continues the migration. Canceling the future stops the migration.
      *
      * @param progress receives a report after each step, and must return quickly
-     * @return a future that completes with the final report, which tells whether the type's declarations can be deleted.
-     *     The future fails if the cluster does not require format level 9
+     * @return a future that completes with the final report, which tells whether the schema changes declared in the
+     *     {@code EntityType} can be deleted. The future fails if the cluster does not yet require version 9 of
+     *     Coracle's data format (format level 9)
      */
     default CompletableFuture<MigrationReport> migrate(Consumer<MigrationReport> progress) {
         throw new UnsupportedOperationException("migrate");

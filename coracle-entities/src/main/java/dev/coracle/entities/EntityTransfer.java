@@ -25,7 +25,7 @@ public final class EntityTransfer {
      * The outcome of an export or import. Later versions may add record components.
      *
      * @param items the number of states, table rows, timers, tasks, idempotency keys and messages in the file
-     * @param isFrozen whether the entity type is frozen
+     * @param isFrozen whether the entity type is frozen, which means that its writes are paused
      */
     public record Summary(long items, boolean isFrozen) {}
 
@@ -43,11 +43,11 @@ public final class EntityTransfer {
     }
 
     /**
-     * Freezes all entity types of the cluster, so that they run no commands, timers, messages or tasks. Queries keep working.
-     * The cluster must require format level 9.
+     * Freezes all entity types of the cluster, so that they run no commands, timers, messages or tasks. Queries keep
+     * working. The cluster must require version 9 of Coracle's data format (format level 9).
      *
-     * @return descriptions of the events and messages that are still in transit. Call this method again until the list is
-     *     empty
+     * @return descriptions of the events and messages that are still in transit. Call this method again until the list
+     *     is empty
      */
     public List<String> freeze() throws IOException {
         return freezer.freeze(newId());
@@ -64,7 +64,8 @@ public final class EntityTransfer {
     }
 
     /**
-     * Writes all data of an entity type to a stream. The export is a consistent snapshot only if the type is frozen.
+     * Writes all data of an entity type to a stream. The export is a consistent snapshot only if writes to the type are
+     * paused (frozen).
      *
      * @param progress receives the number of items written so far, and must return quickly
      */
@@ -75,8 +76,8 @@ public final class EntityTransfer {
 
     /**
      * Loads an export, or a file of keys and states, into an empty entity type. The type serves no requests until an
-     * import has succeeded. If the file was exported during a freeze, the type is frozen afterward. The cluster must
-     * require format level 9.
+     * import has succeeded. If the file was exported while writes were paused (frozen), the type is frozen after the
+     * import too. The cluster must require version 9 of Coracle's data format (format level 9).
      *
      * @param allowUnfrozen whether to accept a file that was exported without a freeze
      * @param progress receives the number of items read so far, and must return quickly

@@ -76,7 +76,8 @@ public interface EntityType<S> {
     EntityType<S> keepKeys(Duration time);
 
     /**
-     * Returns a copy of this entity type in which a record's field takes the values that were stored under a former name.
+     * Returns a copy of this entity type that declares a record's field as renamed. Values that were stored under the
+     * former name are read into the renamed field.
      *
      * @param record the record that has the field: the state, a row, a request, a result, or a record nested in one
      * @throws IllegalArgumentException if the record has no field {@code name}, or still has a field {@code formerName}
@@ -86,7 +87,8 @@ public interface EntityType<S> {
     }
 
     /**
-     * Returns a copy of this entity type in which an enum constant replaces the constant with a former name.
+     * Returns a copy of this entity type that declares an enum constant as renamed. The former name is read as the
+     * given constant.
      *
      * @throws IllegalArgumentException if the enum still has a constant {@code formerName}
      */
@@ -96,16 +98,16 @@ public interface EntityType<S> {
     }
 
     /**
-     * Returns a copy of this entity type in which a command, or another class that a sealed interface permits, replaces
-     * the class with a former simple name. Other classes can be renamed without a declaration.
+     * Returns a copy of this entity type that declares the former simple name of a renamed class. Only commands and
+     * other subtypes of a sealed interface need this declaration.
      */
     default EntityType<S> renamedClass(Class<?> permitted, String formerName) {
         return EntitySchema.of(this).declare(all -> all.renamedClass(permitted, formerName));
     }
 
     /**
-     * Returns a copy of this entity type in which a table has the rows that were stored under a former name. The table
-     * must also be listed in {@link #tables}.
+     * Returns a copy of this entity type that declares a table as renamed. The table keeps the rows that were stored
+     * under its former name. The table must also be listed in {@link #tables}.
      */
     default EntityType<S> renamedTable(Table<?, ?> table, String formerName) {
         return EntitySchema.of(this).declare(all -> all.formerTable(formerName, table.name()));
@@ -129,23 +131,24 @@ public interface EntityType<S> {
     }
 
     /**
-     * Returns a copy of this entity type in which a task type runs the pending tasks that were started under a former name.
-     * The task type must also be listed with {@link #task}.
+     * Returns a copy of this entity type that declares a task type as renamed. Pending tasks that were started under
+     * the former name run as tasks of the given type. The task type must also be listed with {@link #task}.
      */
     default EntityType<S> renamedTask(Task<S, ?> task, String formerName) {
         return EntitySchema.of(this).declare(all -> all.formerTask(formerName, task.name()));
     }
 
     /**
-     * Returns a copy of this entity type that never runs the pending tasks of a task type that was removed. The tasks stay
-     * stored until {@link EntityAdmin#migrate} deletes them.
+     * Returns a copy of this entity type that declares a task type as removed. Pending tasks of the removed type never
+     * run, but stay stored until {@link EntityAdmin#migrate} deletes them.
      */
     default EntityType<S> droppedTask(String formerName) {
         return EntitySchema.of(this).declare(all -> all.formerTask(formerName, ""));
     }
 
     /**
-     * Returns a copy of this entity type that converts stored states of a former class with a function.
+     * Returns a copy of this entity type that uses a function to convert stored states from a former class to the
+     * current one.
      *
      * <pre>{@code
      * TYPE.migrate(AccountV1.class, old -> new Account(BigDecimal.valueOf(old.cents(), 2)))
@@ -159,8 +162,8 @@ public interface EntityType<S> {
     }
 
     /**
-     * Returns a copy of this entity type that converts values of a former class with a function, wherever the current
-     * class occurs in a state, row, request or result.
+     * Returns a copy of this entity type that uses a function to convert values from a former class to the current
+     * class. The conversion applies wherever the current class occurs in a state, row, request or result.
      *
      * <p>The function runs each time an old value is read, so it must be quick, deterministic and free of side effects.
      * If the function throws, the request that read the value fails, and the value stays unchanged. An older version of

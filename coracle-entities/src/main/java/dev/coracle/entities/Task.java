@@ -5,9 +5,9 @@ import java.time.Duration;
 import java.util.function.BiFunction;
 
 /**
- * The definition of a type of task. A task is work outside Coracle, such as a call to a payment provider, that a command
- * starts and whose outcome returns to the entity as another command. Instances are immutable, so each configuration
- * method returns a new instance. Create one with {@link #of}; do not implement this interface.
+ * The definition of a type of task. A task is work outside Coracle, such as a call to a payment provider. A command
+ * starts the task, and its outcome returns to the entity as another command. Instances are immutable, so each
+ * configuration method returns a new instance. Create one with {@link #of}; do not implement this interface.
  *
  * <pre>{@code
  * static final Task<Booking, Charge> CHARGE = Task.of("charge", Charge.class);
@@ -55,8 +55,8 @@ public interface Task<S, I> {
     Task<S, I> giveUpAfter(int attempts);
 
     /**
-     * Returns a copy of this task type that gives up a task if an attempt fails at least the given time after the task was
-     * started. By default, a task is retried forever.
+     * Returns a copy of this task type that gives up a task after the given time. The time is measured from the task's
+     * start, and is checked whenever an attempt fails. By default, a task is retried forever.
      */
     Task<S, I> giveUpAfter(Duration time);
 

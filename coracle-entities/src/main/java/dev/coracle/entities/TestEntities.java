@@ -162,9 +162,9 @@ public final class TestEntities {
     }
 
     /**
-     * Checks an entity type against a schema file in the application's repository, so that an undeclared change fails the
-     * build instead of the deployment. If the file does not exist, or if all changes are allowed, this method writes the
-     * current schemas to the file. Commit the file together with the change.
+     * Checks an entity type against a schema file in the application's repository, so that a schema change that the
+     * type does not declare fails the build instead of the deployment. If the file does not exist, or if all changes
+     * are allowed, this method writes the current schemas to the file. Commit the file together with the change.
      *
      * @throws AssertionError if the type has an undeclared change. The message shows the declaration to add
      * @throws IllegalArgumentException if the file is not a schema file

@@ -102,8 +102,8 @@ final class GroupHealth {
     }
 
     /**
-     * Returns whether the group has been created. A group that is only declared does not exist until enough hosts know
-     * its type.
+     * Returns whether the group has been created. A group in a host's configuration is created only once enough hosts
+     * have registered its type.
      */
     boolean exists() {
         return answers.isEmpty() || answers.values().stream().anyMatch(status -> status.clusterId() != 0);

@@ -84,7 +84,7 @@ final class PlacementMeters {
             sample = null;
             if (leads.getAsBoolean()) {
                 // Wait briefly for a fresh placement status. If none arrives in time, use the status that the previous
-                // scrape requested. That is always the case while a host is unresponsive.
+                // scrape requested. The wait always times out while a host is unresponsive.
                 MemberStatusCache.await(
                         placement.refresh(MemberStatusCache.PATIENCE_NANOS), MemberStatusCache.PATIENCE_NANOS);
                 sample = placement.get();

@@ -13,8 +13,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Formats the status page's data about a store as JSON. Tokens and leases are strings, because JavaScript's numbers
- * cannot hold 64 bits.
+ * Formats the status page's data about a store as JSON. Fencing tokens and lease IDs are strings, because JavaScript's
+ * numbers cannot hold 64 bits.
  */
 final class StoreStatusJson {
     private static final int WAITERS_PER_LOCK = 10;

@@ -67,8 +67,8 @@ final class CodecResolver {
     }
 
     /**
-     * Returns the result codec without wrapping it in {@code Codec.nullable}. A client uses this codec, because it
-     * learns from the members whether it needs to add that wrapper.
+     * Returns the result codec for a client, without the {@code Codec.nullable} wrapper. The client adds the wrapper
+     * later if the members report that they use it.
      */
     Codec<Object> plainResults() {
         return find(1, "results", false);
@@ -116,9 +116,9 @@ final class CodecResolver {
     }
 
     /**
-     * Throws if the application has any bean of the class {@code kind}. Call this after finding no such bean for the
-     * state machine's command type. Any bean of that class is then for the wrong type, and silently ignoring it would
-     * hide the mistake until an upgrade or an outage.
+     * Throws if the application has any bean of the class {@code kind}. Called when no such bean matches the state
+     * machine's command type, so any that exists was declared for the wrong type. Ignoring it would hide the mistake
+     * until an upgrade or an outage.
      */
     private void refuseOthers(Class<?> kind) {
         String[] names = beans.getBeanNamesForType(kind);

@@ -61,9 +61,9 @@ final class StateMachineGroup {
     }
 
     /**
-     * Returns a future that completes when this host's healthy replica has been replaced by a new one, for example by a
-     * restore from a backup. The new replica needs a fresh state machine instance, so the application must then be
-     * restarted.
+     * Returns a future that completes when this host's replica has been replaced although it had not failed, for
+     * example by a restore from a backup. The new replica needs a fresh state machine instance, so the application must
+     * then be restarted.
      */
     CompletableFuture<StopReason> replaced() {
         return replaced;

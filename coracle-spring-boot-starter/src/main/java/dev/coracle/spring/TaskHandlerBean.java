@@ -7,8 +7,8 @@ import dev.coracle.entities.TaskHandler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bean that runs one type of task that entities start. Coracle calls the bean only after all singleton beans exist,
- * so the bean may depend on any other bean, including an {@code Entities} client. No task attempt starts after the
+ * A bean that handles the entities' tasks of one type. Coracle calls the bean only after all singleton beans exist, so
+ * the bean may depend on any other bean, including an {@code Entities} client. No task attempt starts after the
  * application context has begun to close.
  *
  * @param <S> the state type of the entities that start the tasks

@@ -107,9 +107,9 @@ public final class BootstrapDiscovery implements AutoCloseable {
     private final Caller caller;
 
     /**
-     * The value of {@code port.promises()} when this process began its latest poll of the others. A promise is this
-     * process's confirmation to the first founder, just before bootstrapping, that its data directory is empty. A
-     * promise made during the poll invalidates the poll's result.
+     * How many times this process had told the bootstrapping member that its data directory is empty, when this process
+     * began its latest poll. If the count rises during the poll, the poll's result is invalid, because a new cluster
+     * may now include this process.
      */
     private long promises;
 

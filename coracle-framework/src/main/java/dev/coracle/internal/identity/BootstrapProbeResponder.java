@@ -82,8 +82,8 @@ final class BootstrapProbeResponder implements Admission, CallHandler, Transport
 
     /**
      * Stops telling other processes that this one is available for a new cluster, and returns true. Does nothing and
-     * returns false if {@link #promises} differs from {@code expectedPromises}. In that case another process has been
-     * told so in the meantime, and may have included this process in a new cluster.
+     * returns false if {@link #promises} differs from {@code expectedPromises}. In that case another process has
+     * meanwhile learned that this one is available, and may have included this process in a new cluster.
      */
     synchronized boolean decide(long expectedPromises) {
         decided = promises == expectedPromises;

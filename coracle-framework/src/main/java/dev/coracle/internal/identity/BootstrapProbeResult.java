@@ -92,7 +92,10 @@ sealed interface BootstrapProbeResult {
         }
     }
 
-    /** The result for a member whose version does not support the {@code PRESENCE} call. */
+    /**
+     * The result for a member whose release is too old to report whether it belongs to a cluster (the {@code PRESENCE}
+     * call).
+     */
     record OlderMember() implements BootstrapProbeResult {}
 
     /** The result for an address that gave no usable response. */

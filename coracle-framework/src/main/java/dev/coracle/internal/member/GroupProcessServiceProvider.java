@@ -60,10 +60,16 @@ public interface GroupProcessServiceProvider {
 
     MemberVersionProvider versions();
 
-    /** Returns the component that raises the cluster's required version while this member is the leader. */
+    /**
+     * Returns the component that raises the minimum version that all members must run. It is used while this member is
+     * the leader.
+     */
     RaiseMinimumVersionTask.Leader versionRaise();
 
-    /** Returns the version check for the nodes that this member adds while it is the leader. */
+    /**
+     * Returns the check that a new node's version is recent enough to join. This member runs the check while it is the
+     * leader.
+     */
     NewMemberCompatibilityCheck newcomers();
 
     /**
@@ -79,7 +85,10 @@ public interface GroupProcessServiceProvider {
         return HostedGroupsStatus.NONE;
     }
 
-    /** Returns the root group's context if this is a hosted group, and otherwise empty. */
+    /**
+     * Returns the services of the root group, which manages the cluster of hosts, if this group runs on a multi-group
+     * host. Otherwise returns empty.
+     */
     default Optional<GroupProcessServiceProvider> hostContext() {
         return Optional.empty();
     }

@@ -162,7 +162,8 @@ public final class GroupRpcDispatcher {
 
     private void snapshot(long deadlineNanos, Responder responder) {
         snapshots.take(deadlineNanos, orRefusal(responder, snapshot -> {
-            // Older versions respond with the index only. The extra "true" tells the caller that this member is newer.
+            // Older versions respond with the snapshot's index only. The extra "true" lets the caller distinguish this
+            // response from theirs.
             responder.answer(new ByteWriter().int64(snapshot.index()).bool(true).toByteArray());
         }));
     }

@@ -59,8 +59,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles the tasks that other members and clients send. It performs them if this member is the leader, and otherwise
- * relays or refuses them.
+ * Handles the RPCs for operations that only the leader can perform. If this member is not the leader, it forwards or
+ * refuses them.
  */
 final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
     /** The upper limit for a timeout that a caller requests. */
@@ -166,7 +166,10 @@ final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
         }
     }
 
-    /** Checks that entry data from the network is a valid command, and returns the command's requirements. */
+    /**
+     * Checks that entry data from the network is a valid command, and returns the preconditions for appending it to the
+     * log.
+     */
     private CommandAppendPreconditions check(byte[] data) throws MalformedException {
         if (!(format.decode(data) instanceof EntryEnvelope.Command command)) {
             throw new MalformedException("command", "must be an application command");

@@ -189,8 +189,8 @@ public final class OutboxAndTimerAssembler implements AutoCloseable {
             if (decisions == null) {
                 pacer.onGrowth(growthBytes);
             } else {
-                // A DecidingStateMachine limits its own commands to the free memory, so only notify it of the change.
-                // Throttling its commands is unnecessary, and would also slow down incoming messages.
+                // A DecidingStateMachine checks the free memory itself before it proposes commands, so only notify it
+                // of the change. Throttling its commands would also slow down incoming messages.
                 decisions.onChange();
             }
             limits.account();
@@ -237,8 +237,8 @@ public final class OutboxAndTimerAssembler implements AutoCloseable {
     }
 
     /**
-     * Wakes up the effect processing after another group has been deleted. This group may have pending messages for the
-     * deleted group.
+     * Wakes up the delivery of outgoing messages after another group has been deleted. This group may have pending
+     * messages for the deleted group.
      */
     public void onDeletion() {
         work.wake();

@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
 public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> changes, long sender)
         implements LeaderTask<List<Long>> {
     /**
-     * The maximum number of changes in one request. All changes go into one log entry, which must fit in a network
-     * frame.
+     * The maximum number of changes in one request. All changes go into one log entry, which must fit in one network
+     * message.
      */
     private static final int MAX_CHANGES = 100;
 

@@ -29,8 +29,9 @@ public final class LogBasedMembershipProtocol implements RootMembershipProtocol 
     private final boolean learner;
 
     /**
-     * Whether this is a host's root group. The root group persists its commit index, because the host acts on applied
-     * entries, for example by deleting replicas, and must not see an older state after a restart.
+     * Whether this is the root group, which manages a cluster of hosts. That group persists its commit index, because
+     * the host acts on applied entries, for example by deleting replicas, and must not see an older state after a
+     * restart.
      */
     private final boolean host;
 
@@ -72,8 +73,9 @@ public final class LogBasedMembershipProtocol implements RootMembershipProtocol 
         ClusterIdentityFile file = directory.member();
         config.bootstrap(bootstrap(file))
                 .durableCommits(host)
-                // Let membership entries, and all entries of a host's root group, use the reserved disk space. An
-                // operator needs these entries to free space, by adding hosts or deleting groups.
+                // Let membership entries use the disk space that is reserved for when the disk is full. On a host, do
+                // so for all entries of the cluster-management (root) group. An operator needs these entries to free
+                // space, by adding hosts or deleting groups.
                 .useReserveFor(entry -> host || EntryEnvelope.concernsMembers(entry.data()))
                 .shareCommit(true)
                 .fastFailover(true)

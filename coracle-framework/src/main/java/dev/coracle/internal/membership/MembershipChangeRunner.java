@@ -77,7 +77,7 @@ public final class MembershipChangeRunner {
      */
     private @Nullable ConfState reached;
 
-    /** The new voters that an earlier step has added as learners. */
+    /** The nodes that an earlier step has added as learners, so that they can catch up before they become voters. */
     private List<Long> joiners = List.of();
 
     MembershipChangeRunner(LeaderTaskContext local, Goal goal, long deadlineNanos, Reply<VoidResult> reply) {

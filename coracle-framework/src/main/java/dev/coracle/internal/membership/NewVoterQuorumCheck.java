@@ -222,9 +222,9 @@ final class NewVoterQuorumCheck {
     private void checkBarrier(Status status) {
         List<Long> stored = stored(status, index);
         stored.stream().filter(change.voters()::contains).forEach(this::askWhetherApplied);
-        // Normally a voter must have applied the empty test entry. There is one exception, on the last poll: if the
-        // change only removes lagging voters, it is enough that the others have stored the entry. Such a removal is
-        // safe even if the remaining voters apply entries slowly.
+        // Normally a voter must have applied the empty log entry that this check has proposed. There is one exception,
+        // on the last poll: if the change only removes lagging voters, it is enough that the others have stored the
+        // entry. Such a removal is safe even if the remaining voters apply entries slowly.
         boolean dropsOnlyLagging = lastPoll
                 && change.gaining().isEmpty()
                 && change.losing().stream().noneMatch(stored::contains);
@@ -260,7 +260,8 @@ final class NewVoterQuorumCheck {
         var unused = local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(leftNanos))
                 .whenComplete((response, error) -> {
                     // Treat a rejection of this RPC as success. Coracle's first release and raftify nodes do not
-                    // support the RPC, so for them it is enough to have stored the test entry.
+                    // support the RPC, so for them it is enough to have stored the empty log entry that this check has
+                    // proposed.
                     if (error == null
                             || RpcClientUtils.leaderFailure(error, RawNode.NONE).certainty()
                                     == Failure.Certainty.NOT_DONE) {

@@ -12,7 +12,7 @@ import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Reply;
 import java.util.SortedMap;
 
-/** Reserves an ID for a joining node, and returns the node's join ticket. */
+/** Reserves an ID for a joining node, and returns that ID with the other data that the node needs to join. */
 public record ReserveMemberIdTask(String clusterName, String address, long incarnation)
         implements LeaderTask<JoinTicket> {
     @Override

@@ -51,8 +51,8 @@ public interface RootMembershipProtocol extends MembershipProtocol {
     void removalApplied();
 
     /**
-     * Returns the cluster file, updated with the membership data from {@code table} that this protocol does not keep in
-     * the Raft log.
+     * Returns the member's identity file, updated from {@code table}. Only data that this protocol does not keep in the
+     * Raft log is added.
      */
     default ClusterIdentityFile remember(ClusterIdentityFile file, MemberTable table) {
         return file;

@@ -46,7 +46,7 @@ final class DataDirectoryInitializer {
         newMember = new NewMemberInitializer(settings, world, worker, directory, seeds, stopped);
     }
 
-    /** Returns the directory's cluster file, creating it first if the member is new. */
+    /** Returns the file that identifies this member and its cluster, creating it first if the member is new. */
     ClusterIdentityFile prepare(long deadlineNanos) throws StartException, StorageException {
         ClusterIdentityFile found = directory.file();
         if (found != null && wasRemoved(found)) {

@@ -16,8 +16,8 @@ import dev.coracle.transport.grpc.CallHandler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hooks through which a process runs further groups in addition to its root group. The default methods suit a
- * standalone member, which runs no other groups.
+ * Hooks through which a process runs further Raft groups besides its root group, whose members are the cluster's
+ * processes. The default methods suit a standalone member, which runs no other groups.
  */
 public interface HostStartupExtension {
     HostStartupExtension SINGLE = new HostStartupExtension() {};

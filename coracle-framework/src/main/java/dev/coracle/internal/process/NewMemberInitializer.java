@@ -139,8 +139,9 @@ final class NewMemberInitializer {
         long clusterId = newClusterId(dialect, List.of(only));
         ClusterIdentityFile founded =
                 file(dialect, clusterId, id, incarnation, List.of(only), addresses(List.of(only)));
-        // For a disk-based state machine, record in the cluster file that members must support checkpoints. The log
-        // will say so too, but until then a member with an in-memory state machine could join.
+        // For a disk-based state machine, record immediately that all members must support file-based snapshots
+        // (checkpoints). The log will record this too, but until then a member with an in-memory state machine could
+        // join.
         return settings.isOnDisk() ? founded.withFloor(CompatibilityVersion.CHECKPOINTS) : founded;
     }
 
@@ -170,8 +171,9 @@ final class NewMemberInitializer {
         }
         JoinTicket ticket = seeds.ticket(addresses, incarnation, deadlineNanos);
         if (!ApplicationKindCompatibility.mayShareCluster(settings.kind, ticket.kind())) {
-            // The cluster runs a different kind of application. Check this here too, because the contacted member
-            // cannot if it is older than its leader or does not know the application's name.
+            // The cluster runs a different kind of application. The contacted member normally refuses such a join, but
+            // cannot detect the mismatch if it runs an older release than its leader or does not know the application's
+            // name.
             throw new StartException(
                     StartException.Kind.REFUSED,
                     settings.name("join") + ": the cluster at " + addresses + " runs "

@@ -17,14 +17,15 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A ticket for joining a cluster that uses raft-rs's dialect, requested from any member through raftify's service.
+ * The data that a node needs to join a cluster that uses the raft-rs protocol. Any member supplies it through raftify's
+ * gRPC service.
  *
  * @param id the member ID reserved for the joining node
  * @param members the members at the time the ticket was issued
  */
 public record RaftifyJoinTicket(long id, List<Member> members) {
     /**
-     * Asks an existing member for a join ticket, and blocks until the ticket arrives.
+     * Asks an existing member for a new member ID and the member list, and blocks until they arrive.
      *
      * @param addresses the addresses of existing members
      * @param ownAddress the joining node's address

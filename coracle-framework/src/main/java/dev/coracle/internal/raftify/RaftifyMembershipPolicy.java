@@ -30,7 +30,8 @@ public final class RaftifyMembershipPolicy implements MembershipChangePolicy {
     }
 
     /**
-     * Chooses the ID for a join ticket. As in raftify, a node at an existing member's address gets that member's ID.
+     * Chooses the member ID for a joining node. As in raftify, a node at an existing member's address gets that
+     * member's ID.
      */
     @Override
     public void ticketId(

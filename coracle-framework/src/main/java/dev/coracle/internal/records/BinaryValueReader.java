@@ -14,8 +14,8 @@ public final class BinaryValueReader {
     private int depth;
 
     /**
-     * Whether the input after the next Java record may be ignored. If so, that record may end with extra components
-     * that this reader does not know.
+     * Whether the next Java record to be decoded may end with unknown components. They are ignored, along with the rest
+     * of the input.
      */
     boolean mayIgnoreRest;
 

@@ -12,7 +12,9 @@ import java.util.Optional;
  * reused.
  */
 public final class CodecSchemaMerger {
-    /** The prefix that marks the name of a removed part. No Java identifier starts with it. */
+    /**
+     * The prefix that marks a record component, subtype or enum constant as removed. No Java identifier starts with it.
+     */
     static final String REMOVED = "-";
 
     private static final int ABSENT = -1;

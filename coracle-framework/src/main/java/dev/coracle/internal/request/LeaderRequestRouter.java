@@ -9,7 +9,8 @@ public abstract class LeaderRequestRouter {
     private final RequestRetryQueue parked;
     private final AtomicLong attempts = new AtomicLong();
 
-    @SuppressWarnings("this-escape") // Safe: the watchdog's constructor only stores the reference.
+    // Leaking "this" is safe, because the watchdog's constructor only stores the reference.
+    @SuppressWarnings("this-escape")
     private final RequestDeadlineWatchdog overruns = new RequestDeadlineWatchdog(this);
 
     protected LeaderRequestRouter(RequestRetryQueue parked) {
@@ -30,7 +31,7 @@ public abstract class LeaderRequestRouter {
      */
     public abstract void schedule(Runnable task, long delayNanos);
 
-    /** Returns whether the member or client that owns this route has stopped. */
+    /** Returns whether the member or client that owns this router has stopped. */
     public abstract boolean hasStopped();
 
     /** Returns the failure for a request that is submitted before startup or after shutdown. */

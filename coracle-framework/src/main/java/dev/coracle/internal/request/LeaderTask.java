@@ -45,7 +45,8 @@ public interface LeaderTask<T extends @Nullable Object> {
     }
 
     /**
-     * Returns whether a member's status says that its state machine is busy with this task, which is then a slow query.
+     * Returns whether the given status shows that the member's state machine is still running this task as a slow
+     * query.
      */
     default boolean isSlowAt(MemberList member) {
         return false;

@@ -46,8 +46,8 @@ public final class LeaderTaskCodec {
     private static final int NULL_RESULT = 255;
 
     /**
-     * Appended to a failure to mark it as a refusal that is recorded in the log. Older versions neither write nor read
-     * this byte.
+     * A byte that is appended to an encoded failure if the command was committed and then refused when it was applied.
+     * Older versions neither write nor read this byte.
      */
     private static final byte REFUSED_BY_LOG = 1;
 

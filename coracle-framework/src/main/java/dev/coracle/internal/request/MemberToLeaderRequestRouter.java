@@ -11,9 +11,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The route that a cluster member uses: a leader performs each task locally, and a follower forwards it to the leader.
- */
+/** Routes a member's own requests to the leader. A leader performs each request locally, and a follower forwards it. */
 public final class MemberToLeaderRequestRouter extends LeaderRequestRouter {
     private final DeferredRaftNodeReference node;
     private final Supplier<@Nullable LeaderTaskContext> context;

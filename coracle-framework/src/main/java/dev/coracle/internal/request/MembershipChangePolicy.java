@@ -36,14 +36,14 @@ public interface MembershipChangePolicy {
     boolean waitsForSilentVoters();
 
     /**
-     * Checks whether a joiner may remove the existing member whose address the joiner has taken over. The future
+     * Checks whether a joining node may remove the existing member whose address it has taken over. The future
      * completes with the reason for a refusal, or with an empty string if the removal is allowed.
      */
     default CompletableFuture<String> lossRefusal(long id, long deadlineNanos) {
         return CompletableFuture.completedFuture("");
     }
 
-    /** Called after a joiner that was configured to replace a member has been added. */
+    /** Called after a new node has joined as the replacement for an existing member. */
     default void onReplaced(long joiner, long replaced) {}
 
     /**
@@ -92,14 +92,16 @@ public interface MembershipChangePolicy {
         reply.done(VoidResult.DONE);
     }
 
-    /** Returns the reason why this dialect does not support client sessions, or null if it supports them. */
+    /**
+     * Returns the reason why the cluster's wire protocol does not support client sessions, or null if it supports them.
+     */
     default @Nullable String whyNoSessions() {
         return null;
     }
 
     /**
-     * Returns the reason why this dialect does not support incarnations (the IDs of data directories), or null if it
-     * supports them.
+     * Returns the reason why the cluster's wire protocol does not support incarnations (the IDs of data directories),
+     * or null if it supports them.
      */
     default @Nullable String whyNoIncarnations() {
         return null;

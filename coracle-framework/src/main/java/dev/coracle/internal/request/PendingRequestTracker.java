@@ -48,8 +48,8 @@ public final class PendingRequestTracker {
     }
 
     /**
-     * Creates a tracker that admits a request only if it fits both {@code maxPendingBytes} and {@code share}, a part of
-     * a shared memory budget.
+     * Creates a tracker that limits the total size of the pending requests. They must stay within both
+     * {@code maxPendingBytes} and {@code share}, which is part of a memory budget shared with other groups.
      */
     public PendingRequestTracker(
             RequestEntryPoint origin,
@@ -240,7 +240,10 @@ public final class PendingRequestTracker {
         private final int bytes;
         private final Consumer<RaftException.Kind> onFailure;
 
-        /** Whether the request holds bytes of the shared budget. Set before the request is handed to another thread. */
+        /**
+         * Whether the request has reserved memory from the budget that the groups share. Set before the request is
+         * handed to another thread.
+         */
         private boolean admitted;
 
         Request(

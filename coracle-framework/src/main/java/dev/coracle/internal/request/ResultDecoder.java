@@ -9,7 +9,10 @@ import dev.coracle.node.Failure;
  */
 @FunctionalInterface
 public interface ResultDecoder {
-    /** Decodes on the calling thread. Suitable only if that thread serves no other group. */
+    /**
+     * Decodes responses on the calling thread. Suitable only if that thread serves a single Raft group, because the
+     * application's codec may block it.
+     */
     ResultDecoder AT_ONCE = RetryingRequest::onReply;
 
     void decode(RetryingRequest<?> attempt, byte[] reply, long leader);

@@ -77,7 +77,8 @@ public final class RetryingRequest<T extends @Nullable Object>
 
     /**
      * The failure of the most recent attempt that had an unknown outcome, or null if there was none. That attempt may
-     * have been applied. A later refusal then proves nothing, unless the refusal was recorded in the log.
+     * have been applied. A later refusal then proves nothing, unless the retry was committed and then refused when it
+     * was applied.
      */
     private @Nullable Failure lastUnknown;
 
@@ -115,7 +116,9 @@ public final class RetryingRequest<T extends @Nullable Object>
         }
     }
 
-    /** Returns this request's sequence number, which is unique within its route and increases with each new request. */
+    /**
+     * Returns this request's sequence number, which is unique within its router and increases with each new request.
+     */
     public long number() {
         return number;
     }

@@ -5,8 +5,8 @@ import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A callback for a command of a client session. It distinguishes refusals that are recorded in the log from other
- * failures.
+ * A callback for a command of a client session. It distinguishes a command that was committed and then refused when
+ * applied (a refusal in the log) from other failures.
  *
  * <p>The difference matters if the command was sent more than once. After an ordinary failure, another attempt may
  * still have been applied. A refusal in the log is stored under the command's sequence number, which all attempts
@@ -19,7 +19,10 @@ public interface SessionCommandCallback<T extends @Nullable Object> extends Repl
      */
     void refusedByLog(Failure refusal);
 
-    /** Reports a refusal that is recorded in the log. A plain {@link Reply} receives it as an ordinary failure. */
+    /**
+     * Reports that a command was committed, and then refused when it was applied. A plain {@link Reply} receives this
+     * as an ordinary failure.
+     */
     static void refuse(Reply<?> reply, Failure refusal) {
         if (reply instanceof SessionCommandCallback<?> session) {
             session.refusedByLog(refusal);

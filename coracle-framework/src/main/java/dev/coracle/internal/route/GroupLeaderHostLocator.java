@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class GroupLeaderHostLocator implements LeaderLocator {
     /**
-     * How long replicas are told not to forward this process's requests after one of the group's hosts has become
+     * How long this process forbids replicas to forward its requests, once one of the group's hosts has become
      * unreachable. A replica may still regard that host as the leader, and a request forwarded to it would have an
      * unknown outcome. The ban is temporary, because the host may be a working leader that only this process cannot
      * reach.
@@ -64,8 +64,8 @@ public abstract class GroupLeaderHostLocator implements LeaderLocator {
     private volatile Vouched vouched = new Vouched(0, 0);
 
     /**
-     * The {@link MonitoredPeer#heard} future that most recently got a callback to retry the waiting requests. This
-     * field prevents adding that callback to the same future twice.
+     * The future for a host's first response that requests most recently waited on. It is remembered so that the
+     * callback that retries them is added to that future only once.
      */
     private volatile @Nullable Object awaited;
 
@@ -75,7 +75,10 @@ public abstract class GroupLeaderHostLocator implements LeaderLocator {
         this.parked = parked;
     }
 
-    /** Returns the peer for a host, or null if the host is unknown or cannot serve the group. */
+    /**
+     * Returns the object that monitors a host's responsiveness, or null if the host is unknown or cannot serve the
+     * group.
+     */
     protected abstract @Nullable MonitoredPeer peer(long host);
 
     /** Requests the group's current replicas and leader, if there is a host to ask. */
@@ -108,8 +111,8 @@ public abstract class GroupLeaderHostLocator implements LeaderLocator {
     }
 
     /**
-     * Parks a request for a later retry and starts a lookup. The request is retried early if the lookup returns new
-     * information.
+     * Queues a request for a later retry, and starts to look up the group's replicas and leader. The request is retried
+     * early if the lookup returns new information.
      */
     protected final void park(RetryingRequest<?> attempt, String reason) {
         attempt.failed(ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, describe(reason)));

@@ -86,8 +86,8 @@ final class InFlightCall extends PendingCalls.Call {
         }
         LeaderTask<?> task = attempt.task();
         long leftNanos = attempt.deadlineNanos() - sentNanos;
-        // Let the receiver forward the request only if it was chosen to relay requests. If the receiver was believed to
-        // be the leader but is not, it then responds with NOT_LEADER immediately, in every release.
+        // Allow forwarding only if the receiver was deliberately chosen as a relay. A receiver that was mistaken for
+        // the leader must instead respond with NOT_LEADER immediately, which all releases do if forwarding is off.
         boolean relays = destination.relays();
         attempt.onLeader(destination.leader());
         CompletableFuture<byte[]> call = target.equals(peer.root())
@@ -232,8 +232,8 @@ final class InFlightCall extends PendingCalls.Call {
     }
 
     /**
-     * Returns whether the target member has recently reported that it is busy with this query. A member that the query
-     * has crashed may not have reported that.
+     * Returns whether the target member has recently reported that it is busy with this query. If the query crashed the
+     * member, there may be no such report.
      */
     private boolean isSlow() {
         RequestTargetMember.Report report = target.report;

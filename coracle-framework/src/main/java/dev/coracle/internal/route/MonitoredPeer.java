@@ -196,8 +196,8 @@ public final class MonitoredPeer {
     }
 
     /**
-     * Returns how long the peer has been unresponsive, or 0 if that is not yet long enough to count as down. Must be
-     * called on the timer thread.
+     * Returns how long the peer has been unresponsive, or 0 if the time is still too short to regard the peer as down.
+     * Must be called on the timer thread.
      */
     long silentNanos() {
         return silentTicks < 2 * PING_TICKS ? 0 : silentTicks * TICK_NANOS;

@@ -9,7 +9,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
-/** The registry of the peers to which one {@link RequestClockAndTimeouts} sends requests. Thread-safe. */
+/**
+ * The remote processes to which one client, host or member sends requests, each with a monitor of its responsiveness.
+ * Thread-safe.
+ */
 public final class MonitoredPeerRegistry {
     public final RequestClockAndTimeouts sender;
 

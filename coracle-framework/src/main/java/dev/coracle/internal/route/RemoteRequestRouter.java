@@ -13,8 +13,8 @@ import java.util.WeakHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A route that sends each attempt of a group's requests to the destination chosen by a {@link LeaderLocator}. The route
- * owns no threads, timers or connections. Thread-safe.
+ * Sends each attempt of a group's requests to the destination chosen by a {@link LeaderLocator}. This router owns no
+ * threads, timers or connections. Thread-safe.
  */
 public final class RemoteRequestRouter extends LeaderRequestRouter {
     /**

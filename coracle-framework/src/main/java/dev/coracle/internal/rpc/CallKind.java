@@ -16,7 +16,7 @@ public enum CallKind {
     /** Returns a join ticket, which holds the member ID and the other data that a node needs to join the cluster. */
     JOIN_TICKET(3, Role.MEMBER, Purpose.OPERATION),
 
-    /** Adds a node that has a join ticket to the cluster. */
+    /** Adds a node to the cluster, after the node has reserved its member ID with {@code JOIN_TICKET}. */
     JOIN(4, Role.MEMBER, Purpose.MEMBER_CHANGE),
 
     /** Replicates a command. */
@@ -34,7 +34,7 @@ public enum CallKind {
     /** Transfers leadership. */
     TRANSFER(9, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Changes the membership with raftify's semantics. */
+    /** Adds or removes members in the same way as the ChangeConfig call of the raftify library. */
     CHANGE_MEMBERS(10, Role.MEMBER, Purpose.MEMBER_CHANGE),
 
     /** Opens a client session and returns its ID. */
@@ -123,8 +123,8 @@ public enum CallKind {
     HOST_STATUS(71, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /**
-     * Balances the groups' leaders across the hosts, and returns the number of leaders moved. A flag in the request
-     * restricts this to the receiver's own leaderships in groups that have a fixed number of replicas.
+     * Balances the groups' leaders across the hosts, and returns the number of leaders moved. If a flag in the request
+     * is set, only groups that the receiver leads and that have a fixed number of replicas are considered.
      */
     BALANCE_LEADERS(72, Role.ADMINISTRATOR, Purpose.OPERATION),
 
@@ -134,7 +134,7 @@ public enum CallKind {
     /** Removes a host that has permanently lost its data. */
     REMOVE_LOST(74, Role.ADMINISTRATOR, Purpose.MEMBER_CHANGE),
 
-    /** Returns the catalogue of a host's groups, after a linearizable read. */
+    /** Returns the cluster's list of groups and their metadata, after a linearizable read. */
     CATALOGUE(75, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /**
@@ -207,7 +207,7 @@ public enum CallKind {
     /** Waits until a group's leader has confirmed its leadership. */
     AWAIT_LEADER(100, Role.MEMBER, Purpose.OPERATION),
 
-    /** Queries the state of a group's effects. See {@code OutboxAndTimerQueryTask}. */
+    /** Queries the state of a group's pending events, messages and timers. See {@code OutboxAndTimerQueryTask}. */
     INQUIRE_EFFECTS(110, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /**
@@ -303,7 +303,7 @@ public enum CallKind {
         return role;
     }
 
-    /** Returns whether the call is served even when clients have exhausted their share of the port's capacity. */
+    /** Returns whether a member serves this call even when it is refusing ordinary client calls because of overload. */
     public boolean isEssential() {
         return purpose == Purpose.OPERATION || purpose == Purpose.MEMBER_CHANGE;
     }

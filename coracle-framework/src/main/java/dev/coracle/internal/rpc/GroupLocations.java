@@ -8,7 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The response to {@link CallKind#LOCATE}, which lists the requested groups that the host found in its catalogue.
+ * The response to {@link CallKind#LOCATE}, which lists the requested groups that the host found in its copy of the
+ * cluster's metadata (the catalogue).
  *
  * @param complete whether the host's catalogue was up to date. If so, a requested group that is missing from
  *     {@code found} did not exist when the request arrived

@@ -32,7 +32,7 @@ public record RemoteMemberIdentity(long clusterId, long id, long incarnation) {
     }
 
     /**
-     * Checks a member's incarnation against the recorded one.
+     * Checks a member's data directory ID (incarnation) against the recorded one.
      *
      * @param known the recorded incarnation, or 0 if there is none
      * @return the reason for refusing the member, or null to accept it

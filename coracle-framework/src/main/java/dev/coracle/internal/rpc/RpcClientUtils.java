@@ -91,8 +91,8 @@ public final class RpcClientUtils {
     }
 
     /**
-     * Returns whether the refusal message for a well-formed call shows that the receiver's version does not support
-     * this RPC type.
+     * Returns whether an error message shows that the receiver's version does not support this RPC type. Assumes that
+     * the request was well-formed.
      */
     public static boolean isUnknownKind(CallKind kind, String refusal) {
         return ProtocolErrorPhrase.UNREADABLE_CALL.isIn(refusal, kind.number());

@@ -37,7 +37,10 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
      */
     public static final int STATED_LEVEL = 3;
 
-    /** The first format level whose encoding has a separate flag for disk-based state machines. */
+    /**
+     * The first data format version (format level) in which an encoded version has a separate flag for disk-based state
+     * machines.
+     */
     public static final int FLAGGED_LEVEL = 5;
 
     /** The newest version of the data and wire formats (the format level) that this release supports. */
@@ -66,7 +69,7 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
 
     /**
      * The minimum version at which each command's events, messages and timers are sorted before their checksum is
-     * computed. Entities also need this version to store values with schema tags.
+     * computed. Entities also need this version to store values together with their schema IDs.
      */
     public static final CompatibilityVersion NORMALIZED_EFFECTS = new CompatibilityVersion(9, false, 0);
 

@@ -13,8 +13,9 @@ import java.util.SplittableRandom;
 public final class HostResourceBudgets {
     /**
      * The number of different offsets within a tick interval at which a host's groups tick. The number is small because
-     * groups with the same offset are processed together and share network frames. It is greater than one because two
-     * hosts that happened to tick at the same moment would otherwise cause split votes in many groups at once.
+     * groups with the same offset are processed together and have their messages batched. It is greater than one
+     * because two hosts that happened to tick at the same moment would otherwise cause split votes in many groups at
+     * once.
      */
     private static final int PHASES = 2;
 
@@ -58,7 +59,8 @@ public final class HostResourceBudgets {
     }
 
     /**
-     * Returns the budgets for a replica of the group with the given ID. They can be reused when the replica restarts.
+     * Returns the memory limits and the tick offset for a replica of the group with the given ID. They can be reused
+     * when the replica restarts.
      */
     public GroupResourceBudgets forGroup(long groupId) {
         double slot = new SplittableRandom(seed + groupId).nextInt(PHASES);

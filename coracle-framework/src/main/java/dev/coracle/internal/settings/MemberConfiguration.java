@@ -65,8 +65,8 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     private static final int START_TIMEOUTS = 6;
 
     /**
-     * The maximum entry size in raft-rs's dialect: raftify's message size limit, minus an allowance for the message's
-     * other fields.
+     * The maximum entry size with the raft-rs protocol: raftify's message size limit, minus an allowance for the
+     * message's other fields.
      */
     private static final int MAX_RAFT_RS_ENTRY_BYTES = (4 << 20) - (64 << 10);
 
@@ -101,8 +101,8 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     public Map<Class<?>, Object> attachments = Map.of();
 
     /**
-     * The first of the unique IDs that a {@code DecidingStateMachine} generates by counting up. Chosen at random on
-     * each start.
+     * The starting value of the counter from which a {@code DecidingStateMachine} generates unique IDs. Chosen at
+     * random on each start.
      */
     public UUID firstUniqueId = new UUID(0, 0);
 
@@ -122,8 +122,8 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     public Mode mode = new Mode.Create(List.of());
 
     /**
-     * The protocol dialect. If null, a joining member adopts the cluster's dialect, and a new cluster uses the native
-     * one.
+     * The wire protocol, native or raft-rs. If null, a joining member adopts its cluster's protocol, and a new cluster
+     * uses the native one.
      */
     public @Nullable Dialect dialect;
 
@@ -191,7 +191,8 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     public long reservedRequestBytes;
 
     /**
-     * The budgets that the member shares with other groups in its process. They apply in addition to its own limits.
+     * The memory limits that the member shares with other groups in its process. They apply in addition to its own
+     * limits.
      */
     public GroupResourceBudgets budgets = GroupResourceBudgets.UNSHARED;
 
@@ -327,7 +328,7 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
         return new CompatibilityVersion(CompatibilityVersion.LEVEL, isOnDisk(), applicationVersion);
     }
 
-    /** Returns whether these are the settings of a host's root group. */
+    /** Returns whether these are the settings of a host's root group, which manages the cluster of hosts. */
     public boolean isHost() {
         return kind.equals(ApplicationKindCompatibility.HOST);
     }
@@ -509,8 +510,8 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
 
     /**
      * Returns the text that tells an operator how to set {@code acceptCodecShape} to accept the given schema ID. For an
-     * entity type, the suggested value also includes the IDs that are already accepted, because its records and its
-     * events may each need one.
+     * entity type, the suggested value also includes the IDs that are already accepted, because the schemas of its
+     * stored data and of its events have separate IDs.
      */
     public String acceptCodecShapeAdvice(String id) {
         boolean keepsOthers = acceptCodecShape != null && machine instanceof SchemaRecordingStateMachine;

@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
  * previous index.
  */
 public final class AppliedEntryHashChain {
-    /** The number of recent indexes whose hashes are kept, at eight bytes each. */
+    /**
+     * The number of recent log indexes for which the rolling hash of the applied entries is kept. Each takes eight
+     * bytes.
+     */
     static final int HISTORY_SIZE = 8_192;
 
     private static final int INITIAL_HISTORY_SIZE = 64;
@@ -66,34 +69,37 @@ public final class AppliedEntryHashChain {
     private volatile AtomicLongArray recent = new AtomicLongArray(INITIAL_HISTORY_SIZE);
 
     /**
-     * The latest hash. It needs no synchronization, because it is written before {@link #index}, whose write makes it
-     * visible to other threads.
+     * The rolling hash of all entries applied so far. It needs no synchronization, because it is written before
+     * {@link #index}, whose write makes it visible to other threads.
      */
     private int hash;
 
     private final AtomicLong index = new AtomicLong();
 
     /**
-     * The start of this member's hash chain. After a reset, this is the hash that was taken from a snapshot or from the
-     * leader.
+     * The point at which this member's rolling hash of applied entries starts. After a reset, it holds the hash that
+     * was taken from a snapshot or from the leader.
      */
     private volatile Point first = Point.BEGIN;
 
-    /** A sequence lock: incremented before and after a restore, so it is odd during one. */
+    /**
+     * A sequence lock that lets readers detect a concurrent reset of the hash. It is incremented before and after each
+     * reset, so it is odd during one.
+     */
     private final AtomicInteger restoreSequence = new AtomicInteger();
 
     /**
-     * A log index that has not been reached yet. Its hash will be saved in {@link #watchedPoint}, and so outlasts the
-     * ring buffer of recent hashes.
+     * A future log index at which the rolling hash of the applied entries will be saved in {@link #watchedPoint}. The
+     * saved hash stays available after it has left the ring buffer of recent hashes.
      */
     private final AtomicLong watchedIndex = new AtomicLong(Long.MAX_VALUE);
 
     private volatile @Nullable Point watchedPoint;
 
     /**
-     * A hash from the leader that this member will adopt as its own when it reaches the hash's log index, or null if
-     * there is none. This is needed if the two members started hashing at different indexes, because their hashes could
-     * otherwise never be compared.
+     * The leader's hash of the applied entries at some log index, or null. This member adopts the hash as its own when
+     * it reaches that index. This is needed if the two members started hashing at different indexes, because their
+     * hashes could otherwise never be compared.
      */
     private volatile @Nullable Point successor;
 
@@ -193,16 +199,16 @@ public final class AppliedEntryHashChain {
     }
 
     /**
-     * Returns the latest hash and its log index, to be stored in a snapshot. Must be called on the state machine's
-     * thread.
+     * Returns the latest hash of the applied entries and its log index, to be stored in a snapshot. Must be called on
+     * the state machine's thread.
      */
     public Point end() {
         return new Point(first.origin, index(), hash);
     }
 
     /**
-     * Restarts the hash chain from a hash that came from a snapshot or from the leader. Must be called on the state
-     * machine's thread.
+     * Restarts the rolling hash of the applied entries from a value that came from a snapshot or from the leader. Must
+     * be called on the state machine's thread.
      */
     void restore(Point point) {
         AtomicLongArray empty = new AtomicLongArray(INITIAL_HISTORY_SIZE);
@@ -225,7 +231,8 @@ public final class AppliedEntryHashChain {
     }
 
     /**
-     * Returns the hash at a log index, or null if that hash is no longer kept or the index has not been applied yet.
+     * Returns the hash of the entries up to a log index, or null if that hash is no longer kept or the index has not
+     * been applied yet.
      */
     @Nullable
     Point at(long target) {
@@ -262,9 +269,9 @@ public final class AppliedEntryHashChain {
     }
 
     /**
-     * Arranges for this member to replace its own hash with the leader's hash when it reaches the log index of
-     * {@code leaderPoint}. This is used when this member and the leader started hashing at different indexes, and makes
-     * their later hashes comparable. Thread-safe.
+     * Arranges for this member to replace its own hash of the applied entries with the leader's when it reaches the log
+     * index of {@code leaderPoint}. This is used when this member and the leader started hashing at different indexes,
+     * and makes their later hashes comparable. Thread-safe.
      */
     void follow(Point leaderPoint) {
         if (successor == null && leaderPoint.index >= index()) {

@@ -26,10 +26,7 @@ import org.jspecify.annotations.Nullable;
 public final class ClientSessionTable {
     public static final int MAX_SESSIONS = 4_096;
 
-    /**
-     * The size of a session's window of sequence numbers. The sequence numbers of a session's pending commands must all
-     * fall within one window.
-     */
+    /** The maximum number of consecutive sequence numbers that one session's pending commands may span. */
     public static final int WINDOW = 256;
 
     /** The maximum size of a result that is cached. */
@@ -175,7 +172,10 @@ public final class ClientSessionTable {
 
     private long bytes;
 
-    /** The number of cached outcomes with {@link #UNKNOWN_SIZE} in all sessions. */
+    /**
+     * The number of commands in all sessions whose result size is unknown, because encoding the result threw an
+     * {@code Error}.
+     */
     private long unknownSizes;
 
     int size() {

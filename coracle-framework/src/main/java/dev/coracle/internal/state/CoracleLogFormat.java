@@ -21,7 +21,8 @@ import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The native dialect's format: commands are in an {@link EntryEnvelope}, and snapshots start with a {@link SnapshotHeader}.
+ * Coracle's native log format: commands are in an {@link EntryEnvelope}, and snapshots start with a
+ * {@link SnapshotHeader}.
  */
 public final class CoracleLogFormat implements LogFormat {
     public static final CoracleLogFormat INSTANCE = new CoracleLogFormat();
@@ -29,7 +30,8 @@ public final class CoracleLogFormat implements LogFormat {
     private record TimeContext(long timeMillis, byte[] bytes) {}
 
     /**
-     * The most recent entry context. It is cached, so that commands proposed in the same millisecond share one array.
+     * The most recently encoded timestamp for a log entry's context field. It is cached, so that commands proposed in
+     * the same millisecond share one array.
      */
     private volatile @Nullable TimeContext lastContext;
 

@@ -32,14 +32,14 @@ import org.jspecify.annotations.Nullable;
 public final class DivergenceDetector implements HeartbeatNotes {
 
     /**
-     * A follower whose hash differs from the leader's stops after this many heartbeats, even if it has not learned
-     * which hash the majority has.
+     * A follower whose hash of the applied entries differs from the leader's stops after this many heartbeats, even if
+     * it has not learned which hash the majority has.
      */
     static final int MAX_MISMATCH_HEARTBEATS = 10;
 
     /**
-     * In {@linkplain #sparse sparse} mode, the number of heartbeats after which the leader resends a hash that the
-     * follower has already confirmed.
+     * In {@linkplain #sparse sparse} mode, the number of heartbeats after which the leader resends its hash of the
+     * applied entries to a follower that has already confirmed that hash.
      */
     static final int SPARSE_HEARTBEATS = 5;
 
@@ -49,10 +49,13 @@ public final class DivergenceDetector implements HeartbeatNotes {
     private static final int CLAIM = 1;
     private static final int REPORT = 2;
 
-    /** A difference between this follower's hash and the leader's, and for how many heartbeats it has lasted. */
+    /**
+     * A difference between this follower's hash of the applied entries and the leader's, and for how many heartbeats it
+     * has lasted.
+     */
     private record Mismatch(long leader, Point own, Point leaderPoint, int heartbeats) {}
 
-    /** A leader's hash at an index that this member has not reached yet. */
+    /** A leader's hash of the applied log entries, up to an index that this member has not applied yet. */
     private record Claim(long leader, Point point) {}
 
     private final AppliedEntryHashChain chain;
@@ -70,17 +73,20 @@ public final class DivergenceDetector implements HeartbeatNotes {
     private int restores;
     private long leaderApplied;
 
-    /** On the leader, the index up to which each member's hash matches the leader's. */
+    /** On the leader, the log index up to which each member is known to have applied the same entries as the leader. */
     private final Map<Long, Long> agreed = new HashMap<>();
 
     private final Map<Long, Point> differing = new HashMap<>();
 
-    /** For each follower, the number of heartbeats sent without a hash since the last one that had a hash. */
+    /**
+     * For each follower, the number of consecutive heartbeats that have omitted the leader's hash of the applied
+     * entries.
+     */
     private final Map<Long, Integer> omitted = new HashMap<>();
 
     /**
-     * The hashes that this member has recently sent as leader, kept for comparison with the followers' responses. The
-     * hash chain itself may have discarded a hash by the time that a response arrives.
+     * The hashes of the applied entries that this member has recently sent as leader, kept for comparison with the
+     * followers' responses. The hash chain itself may have discarded a hash by the time that a response arrives.
      */
     private final ArrayDeque<Point> sentClaims = new ArrayDeque<>();
 
@@ -100,9 +106,9 @@ public final class DivergenceDetector implements HeartbeatNotes {
     }
 
     /**
-     * Enables sparse mode, in which most heartbeats omit the leader's hash once the follower has confirmed it. This
-     * saves work on idle hosts with many groups. The hash is still sent occasionally, because the follower may have
-     * restarted with different entries.
+     * Enables sparse mode, in which most heartbeats omit the leader's hash of the applied entries once the follower has
+     * confirmed it. This saves work on idle hosts with many groups. The hash is still sent occasionally, because the
+     * follower may have restarted with different entries.
      */
     public DivergenceDetector sparse() {
         sparse = true;
@@ -187,8 +193,9 @@ public final class DivergenceDetector implements HeartbeatNotes {
             report = null;
             mismatch = null;
         }
-        // Keep the leader's hash until this member has applied its index, even if newer hashes arrive. Otherwise a
-        // lagging follower would never reach the index of the hash that it holds, and would compare none.
+        // Keep the leader's hash of the applied entries until this member has reached the same index, even if newer
+        // hashes arrive. Otherwise a lagging follower would never reach the index of the hash that it holds, and would
+        // compare none.
         Claim pending = pendingClaim;
         if (pending != null && chain.index() >= pending.point.index()) {
             pendingClaim = null;
@@ -231,7 +238,7 @@ public final class DivergenceDetector implements HeartbeatNotes {
     private void stopIfDiverged(long leader, long confirmed) {
         Mismatch found = mismatch;
         if (found == null || found.leader != leader) {
-            return; // No mismatch, or one with an earlier leader, which this leader cannot settle.
+            return; // There is no hash mismatch with the current leader.
         }
         boolean outvoted = confirmed >= found.leaderPoint.index();
         if (outvoted || found.heartbeats > MAX_MISMATCH_HEARTBEATS) {
@@ -288,8 +295,8 @@ public final class DivergenceDetector implements HeartbeatNotes {
     }
 
     /**
-     * Returns this member's hash at an index. Searches the recently sent hashes first, because a report usually refers
-     * to the latest of them.
+     * Returns this member's hash of the entries up to an index. Searches the hashes from recent heartbeats first,
+     * because a follower usually responds to the latest one.
      */
     private @Nullable Point ownPoint(long index) {
         for (Iterator<Point> claims = sentClaims.descendingIterator(); claims.hasNext(); ) {
@@ -307,8 +314,8 @@ public final class DivergenceDetector implements HeartbeatNotes {
     }
 
     /**
-     * Returns the index up to which a majority of the voters have the same hashes as this member. A joint configuration
-     * needs a majority of both voter sets.
+     * Returns the index up to which a majority of the voters are known to have applied the same entries as this member.
+     * A joint configuration needs a majority of both voter sets.
      */
     private long confirmed() {
         Membership members = membership.get();

@@ -62,7 +62,7 @@ public sealed interface EntryEnvelope {
     }
 
     /**
-     * Updates a member's address and incarnation in the member table.
+     * Updates a member's address and data directory ID in the member table.
      *
      * @param id the member's ID
      * @param address the member's address, or empty to keep the current one

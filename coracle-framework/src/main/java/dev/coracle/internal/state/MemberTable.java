@@ -37,7 +37,7 @@ public record MemberTable(
     private static final int VERSION = 3;
 
     /**
-     * A member's address and incarnation.
+     * A member's address and data directory ID.
      *
      * @param address the member's address, or empty if unknown
      * @param incarnation the ID of the member's data directory, or 0 if not known yet

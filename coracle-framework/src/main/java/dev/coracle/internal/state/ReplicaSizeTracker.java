@@ -31,7 +31,7 @@ public final class ReplicaSizeTracker {
     /** The total size of the entries applied since startup. */
     private long appliedBytes;
 
-    /** The part of {@link #appliedBytes} that the last snapshot covers. */
+    /** The total size of the entries that were applied since startup and are included in the last snapshot. */
     private volatile long coveredBytes;
 
     private volatile long streamBytes;

@@ -236,7 +236,7 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
         return effects.log();
     }
 
-    /** Returns the log format of the cluster's dialect. Thread-safe. */
+    /** Returns the log format that the cluster's wire protocol uses. Thread-safe. */
     public LogFormat format() {
         return format;
     }

@@ -28,8 +28,8 @@ public final class RunningCommandTracker {
     private volatile boolean deciding;
 
     /**
-     * A thread-local variable that holds the tracker of the group whose command the thread ran last. Null unless
-     * several groups share their applier threads.
+     * A thread-local variable that tells which group's command each thread ran last, by holding that group's tracker.
+     * Null unless several groups share the threads that apply commands.
      */
     private @Nullable ThreadLocal<RunningCommandTracker> lastUsed;
 

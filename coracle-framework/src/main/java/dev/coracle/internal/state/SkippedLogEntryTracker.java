@@ -14,7 +14,7 @@ import java.util.concurrent.ConcurrentSkipListSet;
 /** Tracks the log entries whose commands the operator has configured to be skipped. Thread-safe. */
 public final class SkippedLogEntryTracker {
 
-    /** The indexes to skip that the applier has not reached yet. */
+    /** The log indexes that the operator has chosen to skip, and that the state machine has not reached yet. */
     private final NavigableSet<Long> pending = new ConcurrentSkipListSet<>();
 
     /** Maps each log index that was skipped since startup to the Raft membership at that index. */

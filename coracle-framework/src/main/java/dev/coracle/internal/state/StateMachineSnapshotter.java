@@ -25,8 +25,8 @@ public interface StateMachineSnapshotter {
     }
 
     /**
-     * Signals that Coracle itself has found that the state captured for a snapshot cannot be written. It does not
-     * indicate an exception from the state machine.
+     * Signals that the state captured for a snapshot cannot be written. Coracle itself raises this exception; it does
+     * not mean that the state machine has thrown one.
      */
     final class UnavailableException extends IOException {
         private static final long serialVersionUID = 1L;
@@ -74,8 +74,8 @@ public interface StateMachineSnapshotter {
     StateMachine.PinnedState pin(long index, CompatibilityVersion required);
 
     /**
-     * Captures the data that a verification compares between members. Returns empty if the state machine provides no
-     * such data.
+     * Captures the state that is hashed to verify that all members have the same state. Returns empty if the state
+     * machine provides no data for that purpose.
      */
     Optional<StateMachine.PinnedState> pinDigest(CompatibilityVersion required);
 

@@ -27,7 +27,10 @@ public final class MemberStatusRpc {
     /** The default timeout for requesting a member's status report. */
     public static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-    /** The {@link MemberReport#silence} of a member that is running, but whose version does not support this call. */
+    /**
+     * The reason that is given for a missing status report if the member is running, but its version does not support
+     * the status call.
+     */
     public static final String UNSUPPORTED = "its version reports no status";
 
     private MemberStatusRpc() {}
@@ -116,7 +119,7 @@ public final class MemberStatusRpc {
                 groups);
     }
 
-    /** Encodes a report without its member, which the requester already knows. */
+    /** Encodes a status report. Omits which member the report describes, because the requester already knows that. */
     public static byte[] encode(MemberReport report) {
         ByteWriter out = new ByteWriter()
                 .text(report.version())

@@ -105,7 +105,8 @@ final class QuorumAnalysis {
 
     /**
      * Describes the permanent damage to this group if the given member's files were lost, or returns null if there
-     * would be none. Used instead of the normal restart check for a group that has an {@link #exemption}.
+     * would be none. Used instead of the normal restart check for a group that is already unavailable, or too small to
+     * survive any restart.
      */
     @Nullable
     String lossRefusal(long id) {

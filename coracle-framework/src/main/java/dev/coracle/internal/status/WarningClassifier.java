@@ -4,8 +4,8 @@ import dev.coracle.node.text.Phrase;
 import java.util.List;
 
 /**
- * Classifies the warnings and unready reasons of members and replicas by their text, the only form in which all
- * releases report faults.
+ * Classifies the warnings of members and replicas, and their reasons for not being ready. Matches on the message text,
+ * because that is the only form in which all releases report faults.
  */
 public final class WarningClassifier {
     private WarningClassifier() {}

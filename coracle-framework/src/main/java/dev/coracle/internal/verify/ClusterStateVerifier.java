@@ -81,8 +81,8 @@ public final class ClusterStateVerifier {
     }
 
     /**
-     * Runs the verification. {@code reply} fails only if the marker entry cannot be committed, or if the local member
-     * or client stops. Other problems are reported in the result.
+     * Runs the verification. {@code reply} fails only if the log entry at which the states are compared cannot be
+     * committed, or if the local member or client stops. Other problems are reported in the result.
      */
     public void run(List<Member> members, Reply<Verification> reply) {
         Consumer<Map<Long, StateDigestResponse>> report = replies -> {

@@ -27,7 +27,8 @@ import org.slf4j.LoggerFactory;
  * Raises the minimum version that the cluster requires. The leader takes these steps:
  *
  * <ol>
- *   <li>It asks all members for their versions. If any member is too old, the request fails and nothing has changed.
+ *   <li>It asks all members for their versions. If any member runs a version below the new minimum, the request fails
+ *       and nothing has changed.
  *   <li>It has each member record the new minimum in its data directory; see {@link DataDirectoryDowngradeGuard}. From then
  *       on, that member can neither be rolled back nor add older nodes to the cluster.
  *   <li>It commits a no-op entry, so that every earlier proposal to add a member is either committed or lost.

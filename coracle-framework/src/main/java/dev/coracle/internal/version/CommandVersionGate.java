@@ -56,7 +56,7 @@ public final class CommandVersionGate {
         return new CommandVersionGate(route, RaiseMinimumVersionTask.OF_CLIENT, clusterId, null);
     }
 
-    /** Decodes another process's request to require a version. */
+    /** Decodes another process's request to raise the minimum version that all members must run. */
     public RaiseMinimumVersionTask readTask(ByteReader in) throws MalformedException {
         return RaiseMinimumVersionTask.read(in, leader);
     }
@@ -120,7 +120,7 @@ public final class CommandVersionGate {
     }
 
     /**
-     * Returns the failure for a command that some member is too old to apply. The failure's kind is
+     * Returns the failure for a command that needs a newer version than some member runs. The failure's kind is
      * {@code REFUSED_TRANSFER}, although no leadership transfer is involved. That kind is reused because all Coracle
      * releases handle it in the desired way: they immediately report a retryable refusal to the application.
      */

@@ -100,8 +100,8 @@ public final class DataDirectoryDowngradeGuard implements NewMemberCompatibility
     }
 
     /**
-     * Durably raises the data directory's minimum version to {@code floor}. Does nothing if this member itself is older
-     * than {@code floor}.
+     * Durably raises the data directory's minimum version to {@code floor}. Does nothing if this member itself runs a
+     * version below {@code floor}.
      */
     CompletableFuture<MemberVersionRpc.Answer> raise(CompatibilityVersion floor) {
         if (floor.isNone() || !own.covers(floor)) {
@@ -141,9 +141,9 @@ public final class DataDirectoryDowngradeGuard implements NewMemberCompatibility
     }
 
     /**
-     * Handles the minimum version that the cluster requires according to the applied log. Throws if this member is too
-     * old, which stops the member. Also raises the data directory's minimum version if it is lower, which happens if
-     * the directory is an old copy or was restored by an older tool. Called on the applier thread.
+     * Handles the minimum version that the cluster requires according to the applied log. Throws if this member runs a
+     * lower version, which stops the member. Also raises the data directory's minimum version if it is lower, which
+     * happens if the directory is an old copy or was restored by an older tool. Called on the applier thread.
      */
     public void onRequired(CompatibilityVersion required) {
         if (!own.covers(required)) {

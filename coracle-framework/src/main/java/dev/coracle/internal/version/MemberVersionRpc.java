@@ -120,9 +120,9 @@ public final class MemberVersionRpc {
     }
 
     /**
-     * Determines the format level of a node that is too old to support the version call. Such a node has level 1 or 2.
-     * This method sends it an {@code IDENTIFY_JOINER} call, which only level 2 supports. The node has level 1 if it
-     * refuses the call as unknown, and level 2 if it gives any other response.
+     * Determines the data format version (format level) of a node whose release predates the version call. Such a node
+     * has level 1 or 2. This method sends it an {@code IDENTIFY_JOINER} call, which only level 2 supports. The node has
+     * level 1 if it refuses the call as unknown, and level 2 if it gives any other response.
      */
     private CompletableFuture<Answer> askReleased(String address) {
         return send(address, CallKind.IDENTIFY_JOINER, new byte[0], ATTEMPTS).handle((reply, error) -> {
@@ -167,8 +167,8 @@ public final class MemberVersionRpc {
     }
 
     /**
-     * Returns a message that lists the nodes that are too old or have reported a problem, or an empty string if there
-     * are none.
+     * Returns a message that lists the nodes that run a version below the required one or have reported a problem, or
+     * an empty string if there are none.
      */
     static String obstacles(SortedMap<Long, Answer> answers, CompatibilityVersion needed) {
         StringJoiner text = new StringJoiner(", ");

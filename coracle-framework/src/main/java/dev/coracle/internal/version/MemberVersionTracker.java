@@ -194,8 +194,9 @@ public final class MemberVersionTracker implements MemberVersionProvider {
     }
 
     /**
-     * Saves in the data directory the IDs of the members that run the oldest format level, 1. After a restart, this
-     * member then still refuses commands that those members could not apply, even if they are down and cannot be asked.
+     * Saves in the data directory the IDs of the members that run a release with the oldest data format (format level
+     * 1). After a restart, this member then still refuses commands that those members could not apply, even if they are
+     * down and cannot be asked.
      */
     private void persist() {
         try {

@@ -28,8 +28,8 @@ public record RaiseMinimumVersionTask(CompatibilityVersion version, Leader leade
     };
 
     /**
-     * Creates the task for an operator's request. A value of 0 leaves the format level or the application version
-     * unchanged.
+     * Creates the task for an operator's request. A value of 0 leaves the data format version (format level) or the
+     * application version unchanged.
      */
     public static RaiseMinimumVersionTask ofOperator(int level, int application) {
         if (level != 0 && (level < CompatibilityVersion.FLAGGED_LEVEL || level > CompatibilityVersion.LEVEL)) {
@@ -67,8 +67,8 @@ public record RaiseMinimumVersionTask(CompatibilityVersion version, Leader leade
 
     public static RaiseMinimumVersionTask read(ByteReader in, Leader leader) throws MalformedException {
         CompatibilityVersion version = CompatibilityVersion.read(in);
-        // Reject a level below STATED_LEVEL. Members at such a level would meet the requirement, but would stop because
-        // they cannot decode the log entry that records it.
+        // Reject a data format version below STATED_LEVEL, the lowest that a cluster can require. Members with such a
+        // version would meet the requirement, but would stop because they cannot decode the log entry that records it.
         ByteReader.require(
                 version.level() >= CompatibilityVersion.STATED_LEVEL,
                 "level",

@@ -29,7 +29,7 @@ public final class GrpcNetworkFactory implements World.Networks {
 
     /**
      * The maximum number of concurrent RPC calls of a host. One group may use only three quarters of this limit. The
-     * factor of 4/3 therefore allows a store on a host as many calls as a standalone store.
+     * factor of 4/3 therefore allows a key-value store to serve as many calls on a host as it does standalone.
      */
     private static final int HOST_CALLS = STORE_CALLS * 4 / 3;
 

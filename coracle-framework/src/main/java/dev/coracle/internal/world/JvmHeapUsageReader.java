@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the size and usage of the JVM's heap. */
 final class JvmHeapUsageReader {
-    /** G1's smallest region size, which wastes the most space. It is assumed for unknown collectors. */
+    /**
+     * The heap region size that is assumed for an unknown garbage collector. It is G1's smallest, and so the worst case
+     * for wasted space.
+     */
     private static final long SMALL_REGION_BYTES = 1 << 20;
 
     static final Heap HEAP = read();

@@ -35,7 +35,10 @@ public final class PlatformThreadWorkerFactory implements World.Threads {
 
     private static final Executor STEPS = new CallbackThreadPool("coracle-step", POOL_THREADS, WATCHER);
 
-    /** The threads of task handlers. The number of threads is limited by the callers, for each type of task. */
+    /**
+     * The thread pool for the entities' task handlers. It needs no size limit, because callers limit the concurrency of
+     * each task type.
+     */
     private static final Executor TASK_HANDLERS = new ThreadPoolExecutor(
             0,
             Integer.MAX_VALUE,

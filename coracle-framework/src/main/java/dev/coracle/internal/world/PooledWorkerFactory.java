@@ -27,7 +27,7 @@ final class PooledWorkerFactory implements World.Pools {
      */
     private static final long STOP_PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** The number of groups that can publish one topic concurrently. */
+    /** The number of groups that can publish events to one topic concurrently. */
     private static final int PUBLISHER_THREADS = 8;
 
     private final PlatformThreadWorkerFactory unshared;

@@ -17,7 +17,10 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Freezes and unfreezes all entity types of a cluster. They are frozen together, because they exchange messages. */
+/**
+ * Pauses (freezes) and resumes writes to all entity types of a cluster. The types are frozen together, because they
+ * exchange messages.
+ */
 public record ClusterFreezer(HostClient client) {
     /**
      * Freezes all entity types, unless they are frozen already. Returns the reasons why a consistent export is not
@@ -88,8 +91,8 @@ public record ClusterFreezer(HostClient client) {
                                 : " undelivered messages to ")
                         + backlog.name() + (backlog.problem().isEmpty() ? "" : ": " + backlog.problem()));
             }
-            // Timers beyond the entities' own belong to the framework. It uses them to return messages whose recipient
-            // was deleted.
+            // If the shard has more timers than its entities have scheduled, the extra ones are internal. They return
+            // undeliverable messages to their senders.
             if (all.get(shard).timers() > statuses.get(shard).timers()) {
                 found.add(shards.nameOf(shard) + " is still taking back undeliverable messages");
             }
@@ -143,7 +146,7 @@ public record ClusterFreezer(HostClient client) {
         return types.values().stream().flatMap(List::stream).map(Status::fence);
     }
 
-    /** Returns the statuses of all sets of shards that contain entities. */
+    /** Returns the status of each shard, for every entity type in the cluster. */
     private Map<ExportImportRequestSender, List<Status>> entityTypes() throws IOException {
         Map<ExportImportRequestSender, List<Status>> types = new LinkedHashMap<>();
         for (PlacementStatus.Group group :

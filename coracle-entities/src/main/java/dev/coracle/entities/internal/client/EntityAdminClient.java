@@ -46,7 +46,8 @@ public record EntityAdminClient(EntityShardRouter router) implements EntityAdmin
 
     @Override
     public CompletableFuture<Page<String, Integer>> keys(String after, int limit) {
-        // Only the keys are needed. Pass a non-zero schema ID (1), so that the leader does not convert the states.
+        // Only the keys are needed. The last argument is a dummy schema ID: with 0, the leader would needlessly convert
+        // each entity's state for an older client.
         return MergedShardResultPage.of(
                         router,
                         new ShardRequest.ListStates(after, limit, 0, 1),

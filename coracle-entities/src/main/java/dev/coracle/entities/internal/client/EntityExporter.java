@@ -23,7 +23,10 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.function.LongConsumer;
 
-/** Writes the export of one entity type by merging the pages of its shards. Holds one page per shard in memory. */
+/**
+ * Exports one entity type. Reads each shard's data page by page and merges it into one file, holding one page per shard
+ * in memory.
+ */
 public final class EntityExporter {
     /** Checks that the cluster's entities cannot change, and have no events or messages in transit. */
     public interface FreezeCheck {
@@ -120,8 +123,8 @@ public final class EntityExporter {
     }
 
     /**
-     * Checks that the entity type stayed frozen throughout the export. Then marks the type as exported, because another
-     * cluster may now import and run it.
+     * Checks that the entity type stayed frozen (closed to writes) throughout the export. Then marks the type as
+     * exported, because another cluster may now import and run it.
      */
     private void confirm(ShardFence.Freeze freeze) throws IOException {
         requireCompleteFreeze();

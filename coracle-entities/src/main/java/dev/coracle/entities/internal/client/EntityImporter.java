@@ -37,7 +37,10 @@ public final class EntityImporter {
      */
     private static final int REQUEST_BYTES = 48 << 10;
 
-    /** The maximum size of an item, which allows for the keys and schemas around a value of the maximum size. */
+    /**
+     * The maximum size of one imported item. It leaves space for the item's keys and schemas in addition to the largest
+     * allowed value.
+     */
     private static final int MAX_ITEM_BYTES = Batch.MAX_COMMAND_BYTES + (256 << 10);
 
     private final ExportImportRequestSender shards;
@@ -212,7 +215,7 @@ public final class EntityImporter {
 
     private record NumberedItem(long line, byte[] bytes) {}
 
-    /** The items that one shard has not confirmed yet. */
+    /** The items of the import file that one shard has not yet confirmed as stored. */
     private final class ShardQueue {
         private final int shard;
         private final Deque<NumberedItem> unconfirmed = new ArrayDeque<>();
@@ -238,7 +241,9 @@ public final class EntityImporter {
             sendWhileAbove(2L * REQUEST_BYTES);
         }
 
-        /** Sends queued items to the shard until at most {@code bytes} bytes remain that it has not stored. */
+        /**
+         * Sends queued items to the shard until the items that are not stored yet total at most {@code bytes} bytes.
+         */
         void sendWhileAbove(long bytes) throws IOException {
             while (unconfirmedBytes > bytes) {
                 ExportImportRequest.Step step = (inFlight == null ? send() : inFlight).await();

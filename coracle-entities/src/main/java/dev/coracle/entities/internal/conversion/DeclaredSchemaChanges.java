@@ -110,7 +110,10 @@ public record DeclaredSchemaChanges(
         return root;
     }
 
-    /** Returns the declared migrations, ready to be applied. */
+    /**
+     * Returns the application's functions for converting old values, each with the codecs of its source and target
+     * types.
+     */
     public List<ValueMigration> resolveMigrations() {
         return migrations.stream()
                 .map(migration -> {

@@ -6,7 +6,7 @@ import java.util.Map;
 
 /** Converts numbers between primitive types, their boxes and {@code BigInteger}, without changing any number. */
 final class NumberConversion {
-    /** Sequences of types in which each type can hold all numbers of the types before it. */
+    /** The lossless numeric conversions. Within each list, a type can hold every value of the types before it. */
     private static final List<List<String>> WIDENINGS = List.of(
             List.of("byte", "short", "int", "long", "BigInteger"),
             List.of("byte", "short", "int", "double"),

@@ -26,7 +26,10 @@ import org.jspecify.annotations.Nullable;
  * newer version wrote.
  */
 public final class SchemaToSchemaValueConverter {
-    /** How a conversion treats the writer's fields that the reader does not have. */
+    /**
+     * Specifies what happens to a field that is in the schema with which a value was written, but not in the reader's
+     * schema.
+     */
     public enum Mode {
         /** Fails if the value has a non-empty field that the reader lacks, unless the field was dropped or renamed. */
         STRICT,
@@ -52,12 +55,15 @@ public final class SchemaToSchemaValueConverter {
     public final Map<String, String> assumedRenames = new LinkedHashMap<>();
 
     /**
-     * The writer's types and fields that a declared rename, drop or migration applies to, as {@code Type} or
-     * {@code Type.field}.
+     * The types and fields of the source schema that the application has declared as renamed, dropped or migrated. Each
+     * has the form {@code Type} or {@code Type.field}.
      */
     public final Set<String> declarations = new TreeSet<>();
 
-    /** The writer's fields that the reader lacks and has not declared as dropped, as {@code Type.field}. */
+    /**
+     * The fields of the source schema that the target schema lacks, except those declared as dropped. Each has the form
+     * {@code Type.field}.
+     */
     public final Set<String> unknownFields = new TreeSet<>();
 
     private final Mode mode;
@@ -226,7 +232,7 @@ public final class SchemaToSchemaValueConverter {
         };
     }
 
-    /** Returns the writer's field for each of the reader's fields, or null for a field that the writer did not have. */
+    /** Returns, for each field of the target type, the matching field of the source type, or null if there is none. */
     private List<@Nullable Field> matchFields(SchemaTypeNode from, SchemaTypeNode to) {
         List<@Nullable Field> sources = new ArrayList<>();
         to.fields.forEach(target -> sources.add(from.field(target.name())));
@@ -336,8 +342,8 @@ public final class SchemaToSchemaValueConverter {
     }
 
     /**
-     * Returns a declared migration from the writer's type to the reader's, or null if none applies. Prefers one whose
-     * source type has the writer's structure.
+     * Returns the application's conversion function between the two types, or null if none applies. Prefers a function
+     * whose input type has the same structure as the written type.
      */
     private @Nullable ValueMigration findMigration(SchemaTypeNode from, SchemaTypeNode to) {
         return migrations.stream()
@@ -360,9 +366,9 @@ public final class SchemaToSchemaValueConverter {
     }
 
     /**
-     * Returns true if the writer's type was produced by migrating the reader's type, so that the reader is outdated. A
-     * migration cannot be reversed. A newer reader that has merely deleted the migration is not outdated. It is
-     * recognized because it has, or declares as dropped, each of the writer's fields.
+     * Returns true if the reader is outdated: the value was written by a newer application version, which migrates the
+     * reader's type to the written type. A migration cannot be reversed. Returns false for a reader that has, or
+     * declares as dropped, every written field. Such a reader is a newer version that has deleted the migration.
      */
     private static boolean isMigratedFrom(SchemaTypeNode from, SchemaTypeNode to) {
         boolean lacksField = from.kind.equals(SchemaTypeNode.RECORD)

@@ -32,7 +32,7 @@ public final class ValueSchema {
     /** This schema in the format that earlier releases read, which omits declared changes such as renamed fields. */
     public final byte[] shape;
 
-    /** Converts between encoded values and their generic representation. */
+    /** Converts between encoded values and a generic form that needs none of the application's classes. */
     public final Codec<@Nullable Object> values;
 
     private ValueSchema(byte[] bytes, SchemaTypeNode type) {
@@ -69,7 +69,7 @@ public final class ValueSchema {
         return schema;
     }
 
-    /** Returns the schema of a value that has an inline tag. */
+    /** Returns the schema that is embedded in the given value. */
     public static ValueSchema of(SchemaTaggedValue inline) {
         return withId(inline.schemaId(), inline::schema);
     }

@@ -25,7 +25,7 @@ public record Batch(
      */
     public static final int MAX_BYTES = 2 << 20;
 
-    /** The approximate overhead that the framework stores with each event or message. */
+    /** The approximate number of extra bytes that are stored with each event or message. */
     private static final int EFFECT_OVERHEAD_BYTES = 128;
 
     /** A change to one row. A null value deletes the row. */

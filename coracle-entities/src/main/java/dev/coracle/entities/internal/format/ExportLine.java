@@ -101,7 +101,7 @@ public sealed interface ExportLine {
      * The stored outcome of a command that had an idempotency key.
      *
      * @param commandClass the name of the command's class, or null if the outcome was stored before format level 9. In
-     *     that case the result has no schema tag
+     *     that case the result does not identify its schema
      * @param commandSchema the Base64 schema with which the command was encoded for {@code fingerprint}, or null if
      *     that is the current schema of the command's class
      */
@@ -143,7 +143,10 @@ public sealed interface ExportLine {
     /** A placeholder for an exported item that could not be converted to the current schema. */
     record Unconvertible(String key, String error) implements Item {}
 
-    /** Marks a table as truncated in the output for a single entity: the table has more rows than were returned. */
+    /**
+     * A line that says that a table has more rows than were returned. It occurs only when a single entity's data is
+     * displayed.
+     */
     record MoreRows(String key, String table) implements Item {}
 
     /** Identifies the freeze (a pause of all writes) that was in effect during the export. */

@@ -27,7 +27,7 @@ public final class RowKeys {
     public static final byte CHORES = 'C';
     public static final byte TASK_QUEUES = 'Q';
 
-    /** The name of the table that holds an entity's tasks. No table of an application can have this name. */
+    /** The name of the internal table that holds an entity's tasks. Applications cannot give a table this name. */
     private static final String TASKS = "#";
 
     private static final int ENTITY_OFFSET = 1 + Short.BYTES;
@@ -93,7 +93,7 @@ public final class RowKeys {
         return table(entity, incarnation, TASKS);
     }
 
-    /** Returns the key prefix of a task type's queue of first attempts or of retries. */
+    /** Returns the key prefix of a task queue. Each task type has one queue for first attempts and one for retries. */
     public static byte[] taskQueue(String type, boolean isRetry) {
         return with(all(TASK_QUEUES), type + '\0' + (isRetry ? 'r' : 'f'));
     }

@@ -30,7 +30,7 @@ public record SchemaTaggedValue(byte[] bytes) {
     private static final byte INLINE = 2;
     private static final int SCHEMA_START = ID_TAG_BYTES + Integer.BYTES;
 
-    /** Prefixes a value with its schema's ID. The value must stay in a shard that knows that ID. */
+    /** Prefixes a value with its schema's ID. Only a shard that has recorded that schema can decode the result. */
     public static byte[] byId(long schemaId, byte[] value) {
         return tagged(BY_ID, schemaId, ID_TAG_BYTES, value);
     }
@@ -65,7 +65,7 @@ public record SchemaTaggedValue(byte[] bytes) {
         return isTagged() ? (long) LONGS.get(bytes, 2) : 0;
     }
 
-    /** Returns the encoded schema of a value that has an inline tag. */
+    /** Returns the encoded schema from this value's tag. The tag must contain a full schema, not just a schema ID. */
     public byte[] schema() {
         return Arrays.copyOfRange(bytes, SCHEMA_START, tagBytes());
     }

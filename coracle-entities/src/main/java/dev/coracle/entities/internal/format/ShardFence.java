@@ -63,7 +63,7 @@ public record ShardFence(@Nullable Freeze freeze, @Nullable Import lastImport) {
         return new ShardFence(freeze, next);
     }
 
-    /** Explains why a closed shard runs no commands. */
+    /** Explains why the shard runs no commands: its writes are paused, or an import is unfinished. */
     public String reason() {
         return isImporting()
                 ? "an import of the entities is unfinished. If it was interrupted, run `coracle entities import` again"
@@ -71,8 +71,8 @@ public record ShardFence(@Nullable Freeze freeze, @Nullable Import lastImport) {
     }
 
     /**
-     * Returns the rejection that a frozen or importing shard sends. Its kind is {@code UNDECODABLE}, which clients of
-     * all releases treat as safe to retry.
+     * Returns the response with which a shard rejects commands during a write pause or an import. Its kind is
+     * {@code UNDECODABLE}, because clients of all releases treat that kind as safe to retry.
      */
     public ShardResponse rejection() {
         return ShardResponse.of(RequestFailureReason.of(RequestFailureReason.Kind.UNDECODABLE, reason()));

@@ -33,7 +33,8 @@ public sealed interface ShardRequest
      */
     interface Versioned extends DecidingStateMachine.Downgradable<ShardRequest> {
         /**
-         * Returns a checksum of the response's schema. Releases before format level 9 use it instead of a schema ID.
+         * Returns a checksum of the response's schema. Older Coracle releases use the checksum because they have no
+         * schema IDs.
          */
         int shape();
 

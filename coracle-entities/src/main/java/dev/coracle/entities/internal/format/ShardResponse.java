@@ -5,7 +5,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shard's response to a request: an encoded value, or a problem.
+ * A shard's response to a request: an encoded value, or the reason for a failure.
  *
  * @param shape the schema with which the leader encoded the value, if it differs from the caller's schema; otherwise
  *     null

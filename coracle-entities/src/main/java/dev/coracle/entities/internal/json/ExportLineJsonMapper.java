@@ -246,8 +246,8 @@ public final class ExportLineJsonMapper {
     }
 
     /**
-     * Attaches the command's schema from the file to an idempotency key's line, if the shards' leaders use a different
-     * schema for that command.
+     * Adds the command's original schema to an imported idempotency key, if the cluster now uses a different schema for
+     * that command.
      */
     private ExportLine withCommandSchema(ExportLine.IdempotencyKey item) {
         if (item.commandClass() == null

@@ -41,7 +41,7 @@ public final class JsonObjectReader {
             .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
             .build();
 
-    /** A number as it is written, so that no digit is lost. */
+    /** A JSON number, kept as text so that no precision is lost. */
     record Numeral(String text) {
         @Override
         public String toString() {

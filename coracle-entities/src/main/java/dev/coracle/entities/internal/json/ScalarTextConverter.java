@@ -34,7 +34,7 @@ final class ScalarTextConverter {
 
     static String print(Object value) {
         if (value instanceof YearMonth month && month.getYear() > 9999) {
-            return "+" + month; // Required by YearMonth.parse.
+            return "+" + month; // YearMonth.parse requires a sign if the year has more than four digits.
         }
         return value instanceof byte[] bytes ? Base64.getEncoder().encodeToString(bytes) : value.toString();
     }

@@ -68,8 +68,8 @@ record CommandFingerprint(byte[] command, ValueSchema schema) {
     }
 
     /**
-     * Returns the schema of the command that produced a stored outcome. If the outcome has no schema ID, the schema is
-     * looked up by {@code role}.
+     * Returns the schema of the command whose outcome is stored for an idempotency key. If no schema ID was stored with
+     * the outcome, the schema is looked up under the name {@code role}.
      */
     static @Nullable ValueSchema schemaOf(RowValueFormats.Kept kept, String role, ShardSchemas schemas) {
         byte[] imported = kept.importedSchema();

@@ -39,7 +39,7 @@ final class CrashSuspectTracker {
 
         /**
          * The last timer or message that ran in this term without crashing the leader. It runs again if the shard had
-         * no capacity for its results. The leader does not log it as a crash suspect before that second run.
+         * no capacity for its output, and need not be treated as a possible cause of crashes then.
          */
         @Nullable
         PendingTimerOrMessage lastTried;
@@ -97,8 +97,8 @@ final class CrashSuspectTracker {
     private boolean isInherited(PendingTimerOrMessage job) {
         return switch (job.lane()) {
             case INBOX -> job.id() <= inherited.receivedIndex();
-            // Treat every blocked message as one that the previous leader may have run, because it may have been in
-            // that leader's inbox. The exception is a shard that had received no message before this term.
+            // This queue holds messages that waited behind a failed or paused one. Assume that the previous leader may
+            // have run any of them, unless the shard had received no message before this term.
             case LINES -> inherited.receivedIndex() > 0;
             case TIMERS, RETRIES, PAUSED ->
                 job.id() <= inherited.progress().lastId() && job.dueMillis() <= beginMillis + CLOCK_MARGIN_MILLIS;

@@ -99,7 +99,7 @@ record EntityAdminHandler(
         if (level < RowValueFormats.Parked.PAUSE_LEVEL) {
             return levelTooLow("pausing", "would ignore the pause");
         }
-        // A pause in an imported file may name a class or task type that has since been renamed or removed.
+        // An imported file may list a paused command class or task type that has since been renamed or removed.
         TaskDefinition<?, ?> task = schemas.own.taskNamed(requested);
         String commandClass = task != null ? task.name() : schemas.own.currentName(requested);
         List<String> known = Stream.concat(

@@ -10,7 +10,10 @@ import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 
-/** Runs queries against the applied rows, so that no caller sees the changes of a batch that may still be rejected. */
+/**
+ * Runs queries against a shard's committed and applied rows. Callers therefore never see changes that the leader has
+ * only proposed.
+ */
 public record EntityQueryHandler(ShardSchemas schemas, EntityHandlerRunner<?> rules, RowSource applied) {
     public ShardResponse answer(ShardRequest request) {
         if (request instanceof ShardRequest.Ask ask) {

@@ -3,7 +3,9 @@ package dev.coracle.entities.internal.leader;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.internal.work.OutgoingEventsAndMessages;
 
-/** Checks whether a shard has capacity for a command's events and messages. A command without effects always fits. */
+/**
+ * Checks whether a shard has capacity for a command's events and messages. A command that produces neither always fits.
+ */
 final class OutboxCapacityChecker {
     private OutboxCapacityChecker() {}
 

@@ -26,7 +26,7 @@ record PendingTimerOrMessage(
         @Nullable Letter letter,
         byte @Nullable [] timerRow,
         RowValueFormats.@Nullable Parked parked) {
-    /** The queues of pending timers and messages. A batch takes items from them in rotation. */
+    /** The queues of pending timers and messages. The leader takes items from them round-robin. */
     enum Lane {
         LINES,
         INBOX,

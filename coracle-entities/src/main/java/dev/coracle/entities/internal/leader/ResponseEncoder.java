@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * Encodes entity states or command results in a form that a given caller can decode correctly.
  *
  * <p>If a value's schema differs from the caller's, the schema is sent along, and the caller converts the value. A
- * caller whose release predates format level 9 cannot convert values. For such a caller, the leader converts the value
- * to the schema that is recorded for values without a schema tag.
+ * caller on an older Coracle release cannot convert values. For such a caller, the leader converts the value to the
+ * schema that is recorded for values without a schema tag.
  *
  * @param current the leader's schema for the values, or null if the leader does not have the request's class
  */

@@ -30,14 +30,14 @@ final class SchemaHistoryWriter {
     private static final long TRANSFER_MILLIS = 2000;
 
     /**
-     * How long a leader looks for a replica that has an earlier release's schema file ({@code shape}), if it lacks the
-     * file itself.
+     * How long a leader searches the other replicas for the schema file that an older Coracle release wrote. It
+     * searches only if its own host lacks the file.
      */
     private static final long SEARCH_MILLIS = 10_000;
 
     /**
-     * Replaces {@code SEARCH_MILLIS} if the shard is empty. It is shorter, so that a new cluster serves its first calls
-     * even if a host is down.
+     * How long the leader of an empty shard searches for an older release's schema file. This is shorter than
+     * {@code SEARCH_MILLIS}, so that a new cluster serves its first calls even if a host is down.
      */
     private static final long EMPTY_SEARCH_MILLIS = 3000;
 
@@ -77,8 +77,8 @@ final class SchemaHistoryWriter {
             transfersInTerm = 0;
         }
         RecordedSchemas recorded = schemas.recorded();
-        // Below format level 9, even an empty shard needs the earlier release's schemas, because that release may still
-        // lead it and write values.
+        // Load the schemas that an older Coracle release recorded. Even an empty shard needs them as long as the
+        // cluster allows that release, which could become the leader and write values.
         if (recorded.isEmpty() && (hasValues || turn.requiredLevel() < SchemaTaggedValue.LEVEL)) {
             recorded = schemas.guard.legacySchemas();
             if (recorded.isEmpty() && searchesShapeFile(batch, hasValues, turn)) {

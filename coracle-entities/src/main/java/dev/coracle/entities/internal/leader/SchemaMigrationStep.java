@@ -41,7 +41,10 @@ final class SchemaMigrationStep {
         RowKeys.INBOX, RowKeys.KEPT, RowKeys.PARKED, RowKeys.OWNED, RowKeys.STATE, RowKeys.WAITING
     };
 
-    /** Added to {@code inUse} if a stored result has no schema ID, so that the class of its command is unknown. */
+    /**
+     * A marker in {@code inUse} that stands for stored command results without a schema ID. It is unknown which command
+     * class produced such a result.
+     */
     private static final String UNTAGGED_OUTCOMES = "untagged outcomes";
 
     private static final int ROWS_PER_SCAN = 256;

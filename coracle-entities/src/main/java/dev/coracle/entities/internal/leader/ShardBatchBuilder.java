@@ -75,7 +75,10 @@ public final class ShardBatchBuilder {
         this.neighbours = neighbours;
     }
 
-    /** Returns the next batch, or an empty optional if there is nothing to do. */
+    /**
+     * Runs pending work, and returns its changes as the next log entry to propose. Returns an empty optional if there
+     * is nothing to do.
+     */
     public Optional<ShardRequest> next(
             ShardMetadata head, DecidingStateMachine.Turn<ShardRequest, ShardResponse> turn) {
         UncommittedBatchState batch =
@@ -113,9 +116,9 @@ public final class ShardBatchBuilder {
             }
         } else {
             positions = new JobQueueScanCursors();
-            // This leader cannot run timers or messages now, so remove any marker by which it announced in this term
-            // that it would run one. The next leader would otherwise find the marker, and suspect the marked timer or
-            // message of having caused a crash.
+            // Clear this term's record of the timer or message that is about to run, because none can run now.
+            // Otherwise the next leader would find the record, and suspect that timer or message of having caused a
+            // crash.
             batch.mark = batch.mark != null && batch.mark.term() == turn.term() ? null : batch.mark;
         }
         Collections.rotate(sources, turns++);

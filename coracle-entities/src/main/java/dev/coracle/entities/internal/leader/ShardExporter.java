@@ -190,8 +190,8 @@ final class ShardExporter {
             ShardRowPage found = read(from, prefix, isShown ? MAX_SHOWN : Integer.MAX_VALUE, ENTITY_BYTES);
             int count = 0;
             if (!isShown && RowKeys.isTimer(prefix) && Arrays.equals(from, prefix) && !found.hasMore()) {
-                // Timers with equal due times run in the order of their IDs, which an import assigns in the file's
-                // order.
+                // Sort the timers to preserve their order. After an import, timers with equal due times run in the
+                // order in which the file lists them.
                 found.items().stream()
                         .sorted(Comparator.comparingLong(
                                 row -> RowValueFormats.TIMER.decode(row.value()).id()))
@@ -323,8 +323,8 @@ final class ShardExporter {
     }
 
     /**
-     * Converts a message's command to the current schema, unless it carries its sender's schema. This version may be
-     * too old to decode such a command.
+     * Converts a message's command to the current schema, unless the command includes its sender's schema. Such a
+     * command may come from a newer application version, and be impossible to decode here.
      */
     private byte[] sentCommand(byte[] command) {
         return new SchemaTaggedValue(command).isInline() ? command : command(command);

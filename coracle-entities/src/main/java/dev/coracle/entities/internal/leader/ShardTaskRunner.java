@@ -42,12 +42,12 @@ public final class ShardTaskRunner {
     private final ServiceAndTaskHandlerRegistry services;
     private final TaskOutcomeWriter outcomes;
 
-    /** The attempts whose outcomes have not been applied, by task ID. */
+    /** The task attempts that are running, or whose outcomes are not yet applied to the shard, by task ID. */
     private final Map<Long, RunningTaskAttempt<?, ?>> attempts = new LinkedHashMap<>();
 
     /**
-     * The queue of first attempts and the queue of retries for each task type that this leader has run, by the type's
-     * stored name.
+     * The task queues that this leader has used, by the name under which the task type is stored. Each type has one
+     * queue for first attempts and one for retries.
      */
     private final Map<String, List<TaskQueueScanner>> queues = new HashMap<>();
 
@@ -137,8 +137,8 @@ public final class ShardTaskRunner {
                 attempt.wasOffered = true;
                 isWritten = outcomes.write(attempt, batch);
                 if (!isWritten) {
-                    // This attempt is obsolete. Schedule another pass to discard it and start other tasks, because an
-                    // empty batch would not trigger one.
+                    // This task attempt is obsolete. Wake the leader again shortly, to discard the attempt and start
+                    // other tasks. Nothing else would wake it if there are no changes to commit.
                     wakeIn(1, batch);
                 }
             }
@@ -254,8 +254,8 @@ public final class ShardTaskRunner {
     }
 
     /**
-     * Updates the queues with the tasks that an applied batch has added, and wakes the leader. The leader may be idle
-     * at this point, because a batch can still be applied after its proposal has timed out.
+     * Adds the tasks from a newly applied log entry to the queues, and wakes the leader. The leader may be idle,
+     * because an entry can still be applied after its proposal has timed out.
      */
     public void onApplied(Batch batch) {
         synchronized (attempts) {

@@ -115,9 +115,9 @@ record ShardTransferHandler(ShardSchemas schemas, UncommittedBatchState batch, P
     }
 
     /**
-     * Moves the next message from a frozen shard's inbox to the queue of the recipient entity. Returns false if there
-     * is none. Draining the inbox keeps senders from being blocked by a full inbox, and sorts the messages by entity
-     * for the export.
+     * Moves the next message from the shard's inbox to the queue of the recipient entity, while the shard's writes are
+     * paused for an export. Returns false if there is none. Draining the inbox keeps senders from being blocked by a
+     * full inbox, and sorts the messages by entity for the export.
      */
     static boolean queueReceivedMessage(UncommittedBatchState batch) {
         ShardRowPage.Item first = batch.fence.isImporting() ? null : batch.inbox.first();

@@ -29,7 +29,7 @@ final class TaskOutcomeWriter {
     private final ShardSchemas schemas;
     private final String group;
 
-    /** The latest reason why a task of each type has failed repeatedly. */
+    /** The latest failure message for each task type, counting only tasks that have failed repeatedly. */
     private final Map<String, String> repeatedFailures = new ConcurrentHashMap<>();
 
     private long failures;
@@ -51,8 +51,8 @@ final class TaskOutcomeWriter {
     }
 
     /**
-     * Writes the attempt's outcome to {@code batch} and returns true. Returns false instead if {@code isCurrent} is
-     * false.
+     * Writes the attempt's outcome to {@code batch} and returns true. Returns false instead if the outcome was already
+     * written, or the task was canceled, replaced or deleted.
      */
     boolean write(RunningTaskAttempt<?, ?> attempt, UncommittedBatchState batch) {
         if (!isCurrent(attempt, batch)) {

@@ -19,7 +19,7 @@ final class TaskQueueScanner {
     /** The row key at which the next scan of the queue starts. No task with a lower key needs to be started. */
     private byte[] position;
 
-    /** A time before which no task at or after {@link #position} is due. */
+    /** A lower bound on the due times of the tasks that have not been scanned yet. */
     private long dueMillis = Long.MIN_VALUE;
 
     TaskQueueScanner(String type, boolean isRetry, Runnable wake) {

@@ -25,9 +25,9 @@ public final class CommandChangeBuffer {
     private static final int STEP_OVERHEAD_BYTES = 160;
 
     /**
-     * The maximum number of bytes in schema tags (the schema IDs that precede stored values) that are exempt from a
-     * command's size limit. A command that fit before tags were introduced therefore still fits. A log entry has room
-     * for these extra bytes.
+     * The number of bytes by which a command may exceed its size limit because of the schema IDs that precede its
+     * stored values. Older releases stored no such IDs, and a command that fit then must still fit. The maximum size of
+     * a log entry allows for these bytes.
      */
     private static final int MAX_FREE_TAG_BYTES = 384 << 10;
 

@@ -51,8 +51,8 @@ record DataDirectorySchemaHistory(SchemaVersion own, SchemaStore store) {
     }
 
     /**
-     * Returns true if the host has had no replica of this entity type since its last start. Its schema history may then
-     * be out of date.
+     * Returns true if the host has had no replica of this entity type since the host last started. The host's schema
+     * history may then be out of date.
      */
     boolean hasNoReplicas() {
         byte[] bytes = store.read();
@@ -64,10 +64,9 @@ record DataDirectorySchemaHistory(SchemaVersion own, SchemaStore store) {
     }
 
     /**
-     * Returns true if running the current version on a shard counts as a rollback. {@code shardVersions} are the
-     * versions that have led the shard. The current version must have run on this host before, and at least one of the
-     * shard's versions must be known to be newer. An unknown version may be older, because the current version may only
-     * have passed the check of a shard that the unknown version never led.
+     * Returns true if the running application version is a rollback for a shard, given the versions that have led that
+     * shard. This host must have run the version before, and its history must list one of the shard's versions at or
+     * after it. A version that this host does not know proves nothing, because it may be older.
      */
     boolean isRollbackFrom(List<Long> shardVersions) {
         List<Long> versions = versions();
@@ -83,7 +82,7 @@ record DataDirectorySchemaHistory(SchemaVersion own, SchemaStore store) {
     void record(SchemaHistory shard) {
         synchronized (store) {
             Content before = read();
-            // Once any shard writes its values with schema tags, keep that fact recorded.
+            // Remember permanently whether any shard has started to prefix its values with schema IDs.
             RecordedSchemas last = RecordedSchemas.empty(own)
                     .withOwnVersion(shard.isTagged() || (before != null && before.last.isTagged()));
             List<byte[]> schemas = last.history.entries().stream()
@@ -97,13 +96,17 @@ record DataDirectorySchemaHistory(SchemaVersion own, SchemaStore store) {
         store.setUnreadyReason("");
     }
 
-    /** Returns the known versions, with each unknown version of a shard inserted before the versions that followed it. */
+    /**
+     * Merges a shard's list of application versions into this host's list, oldest first. A version that is new to this
+     * host is inserted before its successor in the shard's list.
+     */
     private List<Long> versionsWith(List<Long> shardVersions) {
         List<Long> versions = new ArrayList<>(versions());
         if (!versions.contains(own.id)) {
             versions.add(own.id);
         } else if (!shardVersions.contains(own.id)) {
-            // The shard does not tell whether its versions are older or newer than the running one.
+            // The running application version has never led this shard, so it is unknown whether the shard's versions
+            // are older or newer. Leave them out.
             return versions;
         }
         int next = shardVersions.contains(own.id) ? versions.size() : versions.indexOf(own.id);

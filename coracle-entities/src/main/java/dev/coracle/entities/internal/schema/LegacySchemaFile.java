@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * The schemas in a {@code shape} file, as written by releases before format level 9. Those releases stored values
- * without a schema ID.
+ * The schemas in a {@code shape} file, as written by older Coracle releases. Those releases stored values without a
+ * schema ID.
  *
  * @param roles one schema for each kind of value, such as the state or a command, named as in {@link SchemaHistory}
  */
@@ -71,9 +71,10 @@ record LegacySchemaFile(List<Field> roles) {
     }
 
     /**
-     * Returns whether values of the given role are persisted, which is false for queries and their results. The file
-     * does not say whether a request is a command, so the current classes decide. A removed class counts as a command
-     * only if a command was added, since it may have been renamed.
+     * Returns whether the given kind of value is persisted, which is false for queries and their results. The schema
+     * file does not distinguish commands from queries, so this method checks the application's current classes. A class
+     * that no longer exists counts as a command only if there is a new command class, to which it may have been
+     * renamed.
      */
     private boolean isStored(String role, SchemaVersion own) {
         String name = RecordedSchemas.classOf(role);

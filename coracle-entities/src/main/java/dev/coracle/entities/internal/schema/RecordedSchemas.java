@@ -111,23 +111,20 @@ public final class RecordedSchemas {
                                 && stored.equals(history.tables().get(former.getKey())));
     }
 
-    /**
-     * Extracts the table's stored name from a role such as "row of TABLE" or "key of TABLE". Returns null for other
-     * roles.
-     */
+    /** Returns TABLE from a schema name of the form "row of TABLE" or "key of TABLE", and null for any other name. */
     static @Nullable String tableOf(String role) {
         return role.startsWith(SchemaHistory.ROW) || role.startsWith(SchemaHistory.KEY)
                 ? role.substring(SchemaHistory.ROW.length())
                 : null;
     }
 
-    /** Extracts the task type from a role of the form "task TYPE". Returns null for other roles. */
+    /** Returns TYPE from a schema name of the form "task TYPE", and null for any other name. */
     static @Nullable String taskOf(String role) {
         return role.startsWith(SchemaHistory.TASK) ? role.substring(SchemaHistory.TASK.length()) : null;
     }
 
     /**
-     * Extracts the class name from a role such as "request CLASS" or "result of CLASS". Returns null for other roles.
+     * Returns CLASS from a schema name of the form "request CLASS" or "result of CLASS", and null for any other name.
      */
     public static @Nullable String classOf(String role) {
         return role.startsWith(SchemaHistory.REQUEST) || role.startsWith(SchemaHistory.RESULT)
@@ -180,8 +177,8 @@ public final class RecordedSchemas {
     }
 
     /**
-     * Returns whether commands and results that have no schema tag can be used with the application's current schemas
-     * without conversion.
+     * Returns whether commands and results that carry no schema ID can be read and written with the application's
+     * current schemas, without conversion.
      */
     public boolean hasCurrentUntaggedCommands() {
         return untagged.entrySet().stream().allMatch(role -> {
@@ -204,8 +201,8 @@ public final class RecordedSchemas {
         Map<Long, ValueSchema> all = new HashMap<>(schemas);
         for (SchemaVersion.Role role : own.roles(this::storedName)) {
             ValueSchema before = untagged(role.name());
-            // Extend the schema for values without a schema tag if possible, because clients of earlier releases send
-            // such values at any format level.
+            // If possible, update the schema that is assumed for values without a schema ID. Clients on older releases
+            // send such values even after the cluster has been upgraded.
             if (before == null ? !hasUntaggedFormerName(role.name()) : !isTagged || isPositional(role.name(), before)) {
                 ValueSchema plain = ValueSchema.decode(role.schema().shape);
                 ValueSchema after = before == null ? plain : ValueSchema.of(before.type.extendedBy(plain.type));
@@ -235,8 +232,8 @@ public final class RecordedSchemas {
     }
 
     /**
-     * Returns whether {@code role} refers to a renamed request class for which a schema of untagged values is recorded
-     * under its former name.
+     * Returns whether {@code role} refers to a renamed request class whose former name has a recorded schema for values
+     * without a schema ID.
      */
     private boolean hasUntaggedFormerName(String role) {
         String name = classOf(role);

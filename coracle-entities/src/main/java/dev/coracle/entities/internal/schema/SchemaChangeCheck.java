@@ -13,7 +13,7 @@ import java.util.Set;
 
 /** Checks whether the running version of an entity type can read values that were stored with the recorded schemas. */
 record SchemaChangeCheck(RecordedSchemas recorded) {
-    /** Returns a description of each undeclared change, together with the declaration that is missing. */
+    /** Describes each schema change that the application has not declared, and the declaration that it must add. */
     List<String> undeclaredChanges() {
         return recorded.history.entries().stream()
                 .flatMap(entry -> problemsOf(entry).stream())
@@ -35,8 +35,8 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
     }
 
     /**
-     * Names the kinds of value, such as the state, that need schema tags. A release below format level 9 would misread
-     * them as the running version writes them.
+     * Lists the kinds of value, such as the entity's state, whose schema has changed so much that they must be stored
+     * with a schema ID. An older Coracle release, which has no schema IDs, would misread them.
      */
     List<String> changesThatNeedTags() {
         List<String> roles = new ArrayList<>();
@@ -83,8 +83,8 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
             problems.add("The class of the " + entry.role() + " has changed. Add a table with another name");
         } else {
             problems.addAll(conversion.problems);
-            // Report an assumed rename as a problem if a rollback removed the old field. A new field in the same
-            // position is unrelated to that field.
+            // A new field in the position of a missing one is normally assumed to be a rename. Report a problem instead
+            // if the old field is missing because of a rollback, since the two fields are then unrelated.
             entry.unknownFields().stream()
                     .map(conversion.assumedRenames::get)
                     .filter(Objects::nonNull)
@@ -92,8 +92,8 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
         }
         Set<String> used = recorded.declarationsFor(entry);
         for (String needed : entry.declarations()) {
-            // A deleted declaration for "Type.field" is no problem if a conversion function for the whole "Type"
-            // replaces it.
+            // The application may stop declaring a change to "Type.field" if it now has a conversion function for the
+            // whole "Type".
             if (!used.contains(needed) && !used.contains(needed.replaceFirst("\\..*", ""))) {
                 problems.add("The declaration for " + needed + " was deleted, but stored values may still need it."
                         + " Restore it, and run `coracle entities migrate` before you delete it");

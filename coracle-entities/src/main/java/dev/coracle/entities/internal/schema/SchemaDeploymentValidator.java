@@ -21,7 +21,8 @@ public final class SchemaDeploymentValidator {
     /** The host's data directory, or null in unit tests. */
     private @Nullable DataDirectorySchemaHistory directory;
 
-    // These fields cache the last leadership check, because every status request repeats that check.
+    // These fields cache the last check of whether the schemas allow this replica to lead. Every status request repeats
+    // that check.
     private @Nullable RecordedSchemas checked;
     private boolean checkedWithTags;
     private String problem = "";
@@ -36,8 +37,8 @@ public final class SchemaDeploymentValidator {
 
     /** Returns the schema change that keeps the host from starting, or the empty string if there is none. */
     public synchronized String startProblem(int level) {
-        // Below format level 9, check even a host without replicas, because a host of an earlier release could misread
-        // the calls that it sends.
+        // Skip the check on a host without replicas, but only if the cluster no longer allows releases without schema
+        // IDs. Such a release could misread the calls that this host sends.
         if (directory == null || (directory.hasNoReplicas() && level >= SchemaTaggedValue.LEVEL)) {
             return "";
         }

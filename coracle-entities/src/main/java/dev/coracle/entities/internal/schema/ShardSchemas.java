@@ -48,13 +48,13 @@ public final class ShardSchemas {
             schemas.put(id, ValueSchema.withId(id, () -> Objects.requireNonNull(rows.get(RowKeys.schema(id)))));
         }
         recorded = new RecordedSchemas(own, history, schemas);
-        // If a migration has rewritten this application version's values, do not guess field renames. Newer schemas may
-        // no longer declare their changes.
+        // If the stored values have been migrated past this application version, do not infer renames from field
+        // positions. The newer schemas may no longer say which fields have changed.
         mode = history.retiredVersions().contains(own.id) ? Mode.DECLARED_ONLY : Mode.STRICT;
         warnings = List.of();
         if (history.current() == own.id) {
-            // This check also records the application version in the data directory. Run it now, because a follower may
-            // never get a status request.
+            // Call this for its side effect, which records the application version in the data directory. Status
+            // requests do the same, but a follower may never get one.
             guard.leadershipProblem(recorded, 0);
         }
     }
@@ -113,7 +113,7 @@ public final class ShardSchemas {
         return decode(rowsOf(table), SchemaHistory.ROW + recorded.storedName(table), stored);
     }
 
-    /** Decodes a row key that has a schema tag. */
+    /** Decodes a table row's key that is prefixed with a tag that identifies its schema. */
     public Object decodeRowKey(String table, byte[] tagged) {
         return decode(Objects.requireNonNull(own.tables.get(table), table).keys(), "", tagged);
     }
@@ -151,8 +151,9 @@ public final class ShardSchemas {
     }
 
     /**
-     * Returns the name that a request's class had before values carried schema tags. If the class has been renamed
-     * since, the former name is looked up in both this application version's schema and the caller's.
+     * Returns the name that a request's class had before the shard began to store schema IDs with its values. If the
+     * class has been renamed since, the former name is looked up in both this application version's schema and the
+     * caller's.
      */
     public String untaggedNameOf(byte[] request) {
         String name = EntityRequestTypeRegistry.classOf(request);
@@ -215,7 +216,10 @@ public final class ShardSchemas {
         return id == 0 ? recorded.untagged(role) : recorded.schemas.get(id);
     }
 
-    /** Makes the shard's status warn about a stored value, until the replica restarts or the schemas change. */
+    /**
+     * Adds a warning about an undecodable stored value to the shard's status. The warning stays until the replica
+     * restarts or the schemas change.
+     */
     public void onUndecodable(String description) {
         warnings = List.of(description + ". Deploy a version that can convert the value; `coracle entities migrate`"
                 + " counts such values");

@@ -9,8 +9,8 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements {@link Task}. Two definitions are equal if they derive from the same call of {@link #of}. The name and the input
- * class would not be enough, because they may recur in an entity type with another state.
+ * Implements {@link Task}. Two definitions are equal if they derive from the same call of {@link #of}. The name and the
+ * input class would not be enough, because a task for a different state class may use the same ones.
  */
 public record TaskDefinition<S, I>(
         String name,
@@ -80,7 +80,7 @@ public record TaskDefinition<S, I>(
 
     @Override
     public boolean equals(@Nullable Object other) {
-        // Each call of "of" creates a codec, which equals only itself.
+        // Each call of Task.of creates its own input codec, so the codec identifies the task type.
         return other instanceof TaskDefinition<?, ?> task && inputs.equals(task.inputs);
     }
 

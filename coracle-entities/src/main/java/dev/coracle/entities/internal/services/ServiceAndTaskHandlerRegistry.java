@@ -63,7 +63,10 @@ public final class ServiceAndTaskHandlerRegistry {
         return current == null || current.isRunning();
     }
 
-    /** Returns the slots of a task type. Entity types share them only if they list it with the same concurrency. */
+    /**
+     * Returns this host's concurrency limiter for a task type. Entity types that use the same task type share the
+     * limiter only if they configure the same concurrency.
+     */
     public TaskConcurrencyLimit limitOf(TaskDefinition<?, ?> task) {
         return limits.computeIfAbsent(
                 Map.entry(task, task.concurrency()), absent -> new TaskConcurrencyLimit(task.concurrency()));

@@ -14,7 +14,7 @@ import java.util.Map;
  */
 public final class TaskConcurrencyLimit {
     /**
-     * A shard's task queue that competes for slots.
+     * A shard's task queue that competes for permits (slots) to run tasks.
      *
      * @param wake called when a slot is free, to make the shard ask again. It must not block
      */
@@ -24,10 +24,10 @@ public final class TaskConcurrencyLimit {
     private final int retrySlots;
     private final int maxAbandoned;
 
-    /** The requesters that were refused a slot, in the order in which they get one. */
+    /** The task queues that are waiting for permission to start a task, in the order in which they will be served. */
     private final List<Requester> waiting = new ArrayList<>();
 
-    /** The number of abandoned threads of each task, by idempotency key. */
+    /** The number of threads that are still stuck in timed-out attempts of each task, by the task's idempotency key. */
     private final Map<String, Integer> abandonedByTask = new HashMap<>();
 
     private int running;
@@ -40,7 +40,10 @@ public final class TaskConcurrencyLimit {
         maxAbandoned = Math.max(32, 4 * slots);
     }
 
-    /** Tries to take a slot. If none is free, returns false, and the requester is woken once a slot is free. */
+    /**
+     * Tries to take a permit (slot) to run one task. If none is free, returns false, and wakes the requester once one
+     * becomes free.
+     */
     public synchronized boolean tryAcquire(Requester requester) {
         if (!waiting.contains(requester)) {
             waiting.add(requester);
@@ -54,7 +57,7 @@ public final class TaskConcurrencyLimit {
         return true;
     }
 
-    /** Returns the waiting requesters for which a slot is free. */
+    /** Returns the waiting task queues that the concurrency limit now allows to start a task. */
     private List<Requester> eligible() {
         List<Requester> eligible = new ArrayList<>();
         int free = Math.min(slots - running, maxAbandoned - abandoned - running);
@@ -67,7 +70,7 @@ public final class TaskConcurrencyLimit {
         return eligible;
     }
 
-    /** Withdraws a requester that no longer needs a slot. */
+    /** Removes a task queue from the waiting list, because it no longer needs to start a task. */
     public void withdraw(Requester requester) {
         boolean wasWaiting;
         synchronized (this) {
@@ -87,7 +90,10 @@ public final class TaskConcurrencyLimit {
         wakeEligible();
     }
 
-    /** Releases the slot of a timed-out attempt, and counts its thread as abandoned. */
+    /**
+     * Stops counting a timed-out attempt toward the concurrency limit. Its thread is counted as stuck (abandoned) until
+     * the handler returns.
+     */
     public void abandon(boolean isRetry, String idempotencyKey) {
         synchronized (this) {
             abandoned++;
@@ -96,7 +102,10 @@ public final class TaskConcurrencyLimit {
         release(isRetry);
     }
 
-    /** Notes that the handler of an abandoned attempt has returned. */
+    /**
+     * Records that the handler of a timed-out attempt has finally returned, so that its thread no longer counts as
+     * stuck.
+     */
     public void onAbandonedReturn(String idempotencyKey) {
         synchronized (this) {
             abandoned--;

@@ -36,7 +36,7 @@ public final class EntityTaskStore {
         return ofType != null && ofType.retrying() > 0;
     }
 
-    /** Stores a task, and replaces the task that has the same row. */
+    /** Stores a task under the given row key, replacing any task that is stored there. */
     public void put(byte[] row, StoredTask task) {
         remove(row);
         rows.put(row, StoredTask.CODEC.encode(task));

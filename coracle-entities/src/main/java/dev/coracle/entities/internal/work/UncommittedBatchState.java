@@ -83,8 +83,8 @@ public final class UncommittedBatchState {
     }
 
     /**
-     * Returns the total number of messages in the shard's inbox, messages that are blocked for the given entity, and
-     * timers and messages that the shard has parked.
+     * Returns the sum of three counts: the messages in the shard's inbox, the given entity's blocked messages, and the
+     * shard's failed or paused timers and messages.
      */
     public long waitingJobs(String entity) {
         return head.received() - inbox.taken + lines.length(entity) + parking.count;
