@@ -230,7 +230,7 @@ public final class ClusterClient implements AutoCloseable {
 
     /**
      * Returns the kind of application that the cluster runs, as reported in the last response to {@link #members} or
-     * {@link #status}. The result is empty before the first response, or if the responding member is too old to report
+     * {@link #status}. The result is empty before the first response, or if the responding member's version is too old to report
      * it. This method sends no request.
      */
     public Optional<ClusterKind> kind() {
@@ -257,7 +257,7 @@ public final class ClusterClient implements AutoCloseable {
      * @param level the format level to require, or 0 to leave it unchanged
      * @param applicationVersion the application version to require, or 0 to leave it unchanged
      * @return a future that completes when the requirement is in effect, or fails with a {@link RaftException} if any
-     *     member is unreachable or too old
+     *     member is unreachable or runs an older version
      * @throws IllegalArgumentException if the level is unknown, or both arguments are 0
      * @see EntryInfo#requiredApplicationVersion
      */

@@ -522,7 +522,7 @@ public final class HostClient implements AutoCloseable {
      * @param level the format level to require, or 0 to leave it unchanged
      * @param applicationVersion the application version to require, or 0 to leave it unchanged
      * @return a future that completes when the requirement is in effect, or fails with a {@link RaftException} if any
-     *     host is unreachable or too old
+     *     host is unreachable or runs an older version
      * @throws IllegalArgumentException if the level is unknown, or both arguments are 0
      * @see EntryInfo#requiredApplicationVersion
      */

@@ -6,7 +6,7 @@ import java.util.Map;
 
 /**
  * Details of a {@link PlacementStatus}: host capacity, group sizes, the progress of replica moves, and zone risks. The
- * maps have no entries for hosts that are unresponsive or too old to report. Only Coracle implements this interface and
+ * maps have no entries for hosts that are unresponsive, or whose version is too old to report. Only Coracle implements this interface and
  * its nested interfaces, and later versions may add methods.
  */
 public interface PlacementDetails {

@@ -140,7 +140,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     /**
      * Replicates a command like {@link #propose(Object)}, and also reports its log index. Pass the index to
      * {@link #readAt} to read your own write on any member without contacting the leader. During a rolling upgrade, a
-     * leader that is too old to support this method refuses the request.
+     * leader whose version is too old to support this method refuses the request.
      *
      * @return a future that completes with the state machine's result and the command's log index
      * @throws IllegalArgumentException if the command cannot be encoded
@@ -386,7 +386,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
 
     /**
      * Checks whether the given member can be stopped now, by asking all members whether a majority could still commit
-     * without it. A member that is too old to report its status does not count toward that majority.
+     * without it. A member whose version is too old to report its status does not count toward that majority.
      *
      * @return a future that completes with the verdict
      */
@@ -400,7 +400,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
 
     /**
      * Checks that all members have the same state, by comparing digests of their snapshots at one log index. Commands
-     * continue meanwhile, and no member is stopped if the states differ. Members that are down, too slow or too old are
+     * continue meanwhile, and no member is stopped if the states differ. Members that are down, are too slow, or run a version without this feature are
      * reported as not compared.
      *
      * <p>Verification requires a leader and Coracle's native protocol, and takes at least one election timeout.

@@ -21,11 +21,11 @@ import java.util.List;
  * @param copyHeld whether timers and messages are suspended in addition to publishing, because the group was restored
  *     under another name
  * @param recorded whether the log records the effects of commands, so that a member whose code produces different
- *     effects is detected. This requires data format level 8
- * @param refusedTimers the number of timer commands that were refused since this member started
+ *     effects is detected. This is false until the cluster requires version 8 of Coracle's data format
+ * @param refusedTimers the number of timer commands that the state machine has refused since this member started
  * @param gaps the disagreements between this group and its recipients about which messages have been delivered; empty
  *     on followers
- * @param parked the number of entity timers and messages that have failed or are paused
+ * @param parked the number of entity timers and messages that have failed or are paused, plus the tasks that were given up
  * @param waitingMessages the number of received entity messages that have not run yet, including those queued behind a
  *     failed or paused message
  * @param tasks the number of entity tasks that are waiting or running. Tasks that were given up count as parked instead
