@@ -1,6 +1,6 @@
 /**
- * Codecs for the wire formats of other Raft implementations: etcd's raftpb, the eraftpb of raft-rs, and raftify's
- * service.
+ * Codecs for the wire formats of other Raft implementations: etcd's raftpb, the eraftpb of raft-rs, and the Rust
+ * library raftify's service.
  */
 module dev.coracle.codec {
     requires transitive dev.coracle.raft;

@@ -1,6 +1,6 @@
 /**
- * A gRPC transport for Raft messages, snapshots and requests between Coracle nodes, which also serves raftify's
- * service.
+ * A gRPC transport for Raft messages, snapshots and requests between Coracle nodes, which also serves the Rust library
+ * raftify's service.
  */
 @SuppressWarnings("module") // The modules that get exports are built later, so the compiler cannot find them
 module dev.coracle.transport.grpc {

@@ -15,7 +15,10 @@ import java.util.List;
  * @param behind the number of the host's replicas that know a leader, but are not ready or not voters yet
  */
 public record GroupCounts(int groups, int leading, int stalled, int leaderless, int stopped, int behind) {
-    /** The placeholder for a standalone member, an unresponsive host, or a host whose version is too old to report counts. */
+    /**
+     * The placeholder for a standalone member, an unresponsive host, or a host whose version is too old to report
+     * counts.
+     */
     public static final GroupCounts UNKNOWN = new GroupCounts(-1, 0, 0, 0, 0, 0);
 
     /** Returns true if these are real counts, and false if they are the placeholder {@link #UNKNOWN}. */

@@ -59,8 +59,8 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
 
     /**
      * Creates a group type like {@link #of}, but each replica runs a {@link GroupService}: a state machine together
-     * with its background work, such as the expiry of the store's leases. Each replica applies commands on a dedicated thread; see {@link #ownApplier}. For Coracle's own
-     * modules; applications do not need this method.
+     * with its background work, such as the expiry of the store's leases. Each replica applies commands on a dedicated
+     * thread; see {@link #ownApplier}. For Coracle's own modules; applications do not need this method.
      *
      * @param services creates a service in the host's runtime environment, each time a replica starts
      */

@@ -24,8 +24,8 @@ import java.util.List;
  * @param snapshotIndex the index of the member's latest snapshot, or 0
  * @param usableBytes the member's free disk space, or -1 if it is unknown
  * @param warnings problems that an operator should look at, one sentence each
- * @param unreadyReason why the member is not {@linkplain RaftStatus#isReady ready}; empty if it is ready, or if its version is too old to
- *     report it
+ * @param unreadyReason why the member is not {@linkplain RaftStatus#isReady ready}; empty if it is ready, or if its
+ *     version is too old to report it
  * @param vitals health indicators, or {@link Vitals#UNKNOWN} if the member's version is too old to report them
  * @param level a legacy version number, superseded by {@link #formatLevel}. It is 1 or 2 for the first two Coracle
  *     releases, and 0 if it is unknown. All later releases report 4 if the state machine is
@@ -35,8 +35,8 @@ import java.util.List;
  * @param formatLevel the format version of the member's Coracle release, which determines the data that it can read: 1,
  *     2 and 3 for the first three releases, and 5 or more for later ones; 0 if it is unknown
  * @param heap the member's JVM heap, or {@link Heap#UNKNOWN} if its version is too old to report it
- * @param sessionBytes the size of the results that the member keeps in memory for client sessions; 0 if its version is too old
- *     to report it
+ * @param sessionBytes the size of the results that the member keeps in memory for client sessions; 0 if its version is
+ *     too old to report it
  * @param usage the size and limits of the state; empty if the state machine or the member does not report them
  * @param groups for a host, the counts of its replicas; otherwise {@link GroupCounts#UNKNOWN}. A host's term, leader
  *     and indexes refer to the root group, which stores the list of groups, and not to the application's groups
@@ -306,7 +306,8 @@ public record MemberReport(
     }
 
     /**
-     * Returns true if the member is running, but its version is too old to {@linkplain #isAnswered respond} with a status report.
+     * Returns true if the member is running, but its version is too old to {@linkplain #isAnswered respond} with a
+     * status report.
      */
     public boolean isOld() {
         return level == CompatibilityVersion.FIRST_LEVEL;

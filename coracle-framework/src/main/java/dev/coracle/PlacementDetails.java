@@ -6,8 +6,8 @@ import java.util.Map;
 
 /**
  * Details of a {@link PlacementStatus}: host capacity, group sizes, the progress of replica moves, and zone risks. The
- * maps have no entries for hosts that are unresponsive, or whose version is too old to report. Only Coracle implements this interface and
- * its nested interfaces, and later versions may add methods.
+ * maps have no entries for hosts that are unresponsive, or whose version is too old to report. Only Coracle implements
+ * this interface and its nested interfaces, and later versions may add methods.
  */
 public interface PlacementDetails {
     /** The heap and disk capacity of one host. */

@@ -400,8 +400,8 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
 
     /**
      * Checks that all members have the same state, by comparing digests of their snapshots at one log index. Commands
-     * continue meanwhile, and no member is stopped if the states differ. Members that are down, are too slow, or run a version without this feature are
-     * reported as not compared.
+     * continue meanwhile, and no member is stopped if the states differ. Members that are down, are too slow, or run a
+     * version without this feature are reported as not compared.
      *
      * <p>Verification requires a leader and Coracle's native protocol, and takes at least one election timeout.
      * Starting a verification aborts one that is still running.

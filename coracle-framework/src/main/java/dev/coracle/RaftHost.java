@@ -212,7 +212,8 @@ public final class RaftHost implements AutoCloseable {
      * long as any host declares the group in its {@link RaftHostBuilder}.
      *
      * <p>The group first stops accepting commands. It then has half of the request timeout to deliver its pending
-     * events and messages. If delivery is still making progress after that time, the request times out. Events and
+     * events and messages. If they are being delivered but need more time, the request times out instead of
+     * discarding them, and you can retry the deletion. Events and
      * messages that cannot be delivered, and all timers, are discarded with a warning.
      *
      * <p>If unresponsive hosts still run the group, its name cannot be reused until those hosts return or are removed.

@@ -1,6 +1,6 @@
 package dev.coracle.codec;
 
-/** The role with which a member of a raftify cluster starts. The ordinals are the numbers on the wire. */
+/** The role with which a member of a raftify (Rust) cluster starts. The ordinals are the numbers on the wire. */
 public enum InitialRole {
     /** A voter that is the leader from the start. At most one member has this role. */
     LEADER,

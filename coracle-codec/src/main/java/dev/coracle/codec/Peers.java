@@ -7,7 +7,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of a raftify cluster, as encoded with Bincode in raftify's responses.
+ * The members of a raftify (Rust) cluster, as encoded with Bincode in raftify's responses.
  *
  * @param peers an unmodifiable map of the members, sorted by node ID
  * @param tls the sender's TLS settings for connecting to others, or null

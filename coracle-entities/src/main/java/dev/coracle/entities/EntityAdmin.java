@@ -122,9 +122,9 @@ public interface EntityAdmin {
     }
 
     /**
-     * Resumes the timers and messages whose command has the given class, in all shards. This ends both a pause by an
-     * operator and an automatic pause. A pause of {@link #ALL_CLASSES} still applies to the class until that pause is
-     * ended too.
+     * Resumes a paused command class in all shards, so that its timers and messages run again. It does not matter
+     * whether an operator or Coracle paused the class. If you have paused {@link #ALL_CLASSES}, you must also resume
+     * with that value.
      *
      * @param commandClass the simple name of the class, or {@link #ALL_CLASSES} to end every pause
      * @return a future that completes with true if a pause has ended

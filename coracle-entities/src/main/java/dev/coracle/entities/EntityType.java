@@ -26,9 +26,9 @@ import java.util.function.Function;
  * tables.
  *
  * <p>You must declare all other changes, with methods such as {@link #renamedField}, {@link #droppedField} and
- * {@link #migrate(Class, Function) migrate}. A host with an undeclared change refuses to start. If its data directory is
- * empty, the host starts but does not become ready. Keep a declaration until {@link EntityAdmin#migrate} reports that it
- * can be deleted.
+ * {@link #migrate(Class, Function) migrate}. A host with an undeclared change refuses to start. If its data directory
+ * is empty, the host starts but does not become ready. Keep a declaration until {@link EntityAdmin#migrate} reports
+ * that it can be deleted.
  *
  * @param <S> the type of the entities' state
  */

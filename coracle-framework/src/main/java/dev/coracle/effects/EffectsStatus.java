@@ -25,7 +25,8 @@ import java.util.List;
  * @param refusedTimers the number of timer commands that the state machine has refused since this member started
  * @param gaps the disagreements between this group and its recipients about which messages have been delivered; empty
  *     on followers
- * @param parked the number of entity timers and messages that have failed or are paused, plus the tasks that were given up
+ * @param parked the number of entity timers and messages that have failed or are paused, plus the tasks that were given
+ *     up
  * @param waitingMessages the number of received entity messages that have not run yet, including those queued behind a
  *     failed or paused message
  * @param tasks the number of entity tasks that are waiting or running. Tasks that were given up count as parked instead

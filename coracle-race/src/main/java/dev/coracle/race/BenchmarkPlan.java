@@ -9,11 +9,11 @@ import java.util.List;
  * @param contestants the systems under test, in order
  * @param callers the places where the callers run, each measured separately
  * @param requests the kinds of request, each measured separately
- * @param loads the loads, each measured separately
+ * @param loads the concurrency levels or request rates, each measured separately
  * @param size the size of a request in bytes
  * @param seconds the duration of one measurement
  * @param warm the minimum number of warm-up requests before the first measurement
- * @param warmSeconds the amounts of load time, in ascending order, after each of which all configurations are measured
+ * @param warmSeconds the warm-up durations, in ascending order. The measurements are repeated for each duration
  * @param rounds how often each system is started
  * @param turns how often each configuration is measured in a round
  * @param mode how the systems share the machine, and what is measured

@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A request to change the membership of a raftify cluster. A request with several changes creates a joint
+ * A request to change the membership of a raftify (Rust) cluster. A request with several changes creates a joint
  * configuration, which the caller must leave with a separate request.
  *
  * @param addrs one address for each change, including removals, because raftify panics if an address is missing

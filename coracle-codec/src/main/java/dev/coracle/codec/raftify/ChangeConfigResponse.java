@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The response to a raftify membership change, which {@link ChangeConfigArgs} requests.
+ * The response to a raftify (Rust) membership change, which {@link ChangeConfigArgs} requests.
  *
  * @param resultType the outcome. Check {@code error} first, because raftify reports success even for a failure
  * @param assignedIds the IDs of the changed members

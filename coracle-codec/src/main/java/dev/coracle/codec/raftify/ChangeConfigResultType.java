@@ -1,6 +1,6 @@
 package dev.coracle.codec.raftify;
 
-/** The outcome of a raftify membership change. The ordinals are the numbers on the wire. */
+/** The outcome of a raftify (Rust) membership change. The ordinals are the numbers on the wire. */
 public enum ChangeConfigResultType {
     /** The leader has processed the request. The change succeeded unless the response has an error message. */
     SUCCESS,

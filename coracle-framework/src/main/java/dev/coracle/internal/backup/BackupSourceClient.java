@@ -8,8 +8,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The interface through which a {@link ConsistentBackupWriter} calls the hosts. In a simulation, waiting for the returned
- * futures advances simulated time.
+ * The interface through which a {@link ConsistentBackupWriter} calls the hosts. In a simulation, waiting for the
+ * returned futures advances simulated time.
  */
 public interface BackupSourceClient {
     /**

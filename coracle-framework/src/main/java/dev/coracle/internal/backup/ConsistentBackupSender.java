@@ -32,8 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The host side of a {@link ConsistentBackupWriter}: holds each group's snapshot and log entries open, and sends them on
- * request. A backup expires after a minute without a request. Thread-safe.
+ * The host side of a {@link ConsistentBackupWriter}: holds each group's snapshot and log entries open, and sends them
+ * on request. A backup expires after a minute without a request. Thread-safe.
  */
 public final class ConsistentBackupSender implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);

@@ -9,8 +9,8 @@ import java.util.Arrays;
  * A host's response to a request for the catalogue of groups. If {@code needsCut} is false, only the catalogue is
  * encoded, so that clients of all releases can read the response.
  *
- * @param needsCut whether a backup must be coordinated across the groups by a {@link ConsistentBackupWriter}. This is the
- *     case if the groups have effects (events, messages or timers), or may be created and deleted at run time
+ * @param needsCut whether a backup must be coordinated across the groups by a {@link ConsistentBackupWriter}. This is
+ *     the case if the groups have effects (events, messages or timers), or may be created and deleted at run time
  */
 public record GroupCatalogueResponse(GroupCatalogueState catalogue, boolean needsCut) {
     /**

@@ -172,7 +172,8 @@ public final class PostRestoreRevisionEntryBuilder {
      * Returns a log entry that follows {@code last} and contains the store's {@code Begin} command, which assigns the
      * store to the new cluster.
      *
-     * @throws StartException if the inspected snapshot and entries do not belong to a key-value store, or if an earlier restore has raised the store's revisions above 10^14, because revisions must never decrease
+     * @throws StartException if the inspected snapshot and entries do not belong to a key-value store, or if an earlier
+     *     restore has raised the store's revisions above 10^14, because revisions must never decrease
      */
     public Entry entryAfter(EntryId last, long clusterId, long nowMillis) throws StartException {
         if (otherApplication || (ofSnapshot == null && ofLog.isEmpty())) {

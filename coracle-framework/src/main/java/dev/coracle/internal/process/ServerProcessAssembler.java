@@ -169,8 +169,8 @@ public final class ServerProcessAssembler<C, R extends @Nullable Object, S exten
     }
 
     /**
-     * Creates the {@code MemberThreadsAndListeners} of the root group, which include its threads. The returned object unlocks the
-     * data directory when it is closed.
+     * Creates the threads and listeners of the process's first Raft group (the root group). Closing the returned object
+     * unlocks the data directory.
      */
     private static MemberThreadsAndListeners newResources(
             MemberConfiguration<?, ?, ?> settings, World world, DataDirectory directory, HostStartupExtension hosting) {

@@ -17,10 +17,10 @@ import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Detects that this member was removed from a raftify cluster although the removal never reached its log. A raftify
- * leader stops replicating to a member as soon as it applies the removal. The raftify nodes then ignore that member,
- * which would campaign forever. Therefore, a member that has had no leader for a while asks the other voters for their
- * member lists. It stops if a majority of the voters, or all other voters, do not list it.
+ * Detects that this member was removed from a raftify (Rust) cluster although the removal never reached its log. A
+ * raftify leader stops replicating to a member as soon as it applies the removal. The raftify nodes then ignore that
+ * member, which would campaign forever. Therefore, a member that has had no leader for a while asks the other voters
+ * for their member lists. It stops if a majority of the voters, or all other voters, do not list it.
  *
  * <p>A restarted raftify node may also fail to list a valid member, because it does not persist addresses. Stopping
  * does no further harm in that case, because raftify sends no messages to members that it does not list.

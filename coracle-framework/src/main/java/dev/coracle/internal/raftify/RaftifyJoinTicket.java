@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The data that a node needs to join a cluster that uses the raft-rs protocol. Any member supplies it through raftify's
- * gRPC service.
+ * The data that a node needs to join a cluster that uses the raft-rs protocol. Any member supplies it through the Rust
+ * library raftify's gRPC service.
  *
  * @param id the member ID reserved for the joining node
  * @param members the members at the time the ticket was issued

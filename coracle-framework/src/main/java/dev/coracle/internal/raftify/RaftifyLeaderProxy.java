@@ -48,9 +48,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Performs tasks on a leader that runs raftify, by translating them to raftify's requests. A raftify response may
- * falsely report success, so this class confirms each outcome in the local log. If the log does not confirm the outcome
- * by the deadline, the outcome is reported as unknown.
+ * Performs tasks on a leader that runs raftify, by translating them to the Rust library raftify's requests. A raftify
+ * response may falsely report success, so this class confirms each outcome in the local log. If the log does not
+ * confirm the outcome by the deadline, the outcome is reported as unknown.
  *
  * <p>Commands are sent as forwarded Raft proposals, each with a unique entry context, by which the applied entry is
  * matched to its request. raftify's own {@code Propose} call is not used, because its entry cannot be identified in the

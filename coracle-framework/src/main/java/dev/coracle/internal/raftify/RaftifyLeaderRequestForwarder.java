@@ -7,7 +7,10 @@ import dev.coracle.transport.grpc.CallException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Remembers which members run raftify, and forwards tasks to them when they lead. */
+/**
+ * Remembers which members run the Rust library raftify instead of Coracle, and forwards requests to such a member while
+ * it is the leader.
+ */
 public final class RaftifyLeaderRequestForwarder implements NonCoracleLeaderRequestForwarder {
     /** Creates the proxy for a leader that runs raftify. */
     public interface Leaders {

@@ -39,9 +39,9 @@ import org.slf4j.LoggerFactory;
  * that a native cluster replicates is therefore kept locally: member addresses are stored in the data directory, and
  * reserved member IDs exist only in the leader's memory.
  *
- * <p>An entry's context is a sequence number that its proposer chose. A raftify node counts from 0, and assumes that
- * any entry with one of its pending numbers is its own. Coracle therefore starts at a random number above 2^32. This
- * avoids collisions, and lets a follower recognize the entries that it has proposed.
+ * <p>An entry's context is a sequence number that its proposer chose. A raftify (Rust) node counts from 0, and assumes
+ * that any entry with one of its pending numbers is its own. Coracle therefore starts at a random number above 2^32.
+ * This avoids collisions, and lets a follower recognize the entries that it has proposed.
  */
 public final class RaftifyLibraryLogFormat implements LogFormat {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);

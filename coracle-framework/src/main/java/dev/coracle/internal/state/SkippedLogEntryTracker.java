@@ -55,7 +55,10 @@ public final class SkippedLogEntryTracker {
         pending.add(entry.index());
     }
 
-    /** Registers a log entry that an operator chose to skip in an earlier run, as recorded in the data directory or in the entry itself. The command is then skipped even if this member's settings do not name the entry. */
+    /**
+     * Registers a log entry that an operator chose to skip in an earlier run, as recorded in the data directory or in
+     * the entry itself. The command is then skipped even if this member's settings do not name the entry.
+     */
     public void inherit(long index) {
         pending.add(index);
     }

@@ -53,8 +53,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A node's gRPC transport. On a single port, it carries Raft messages and snapshots between peers, request-response
- * calls, and raftify's service. Calls are served as soon as the port is bound, and peers' streams are accepted once the
- * node has started.
+ * calls, and the Rust library raftify's service. Calls are served as soon as the port is bound, and peers' streams are
+ * accepted once the node has started.
  *
  * <p>Each peer is reached through one long-lived stream, which begins with a {@link Handshake}. A node with a different
  * cluster, group, protocol version or ID than expected is refused, with a message that names the difference. All

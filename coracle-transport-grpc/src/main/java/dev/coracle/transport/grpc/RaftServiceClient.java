@@ -19,9 +19,9 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A client for one node's {@code raft_service.RaftService}, the gRPC service of raftify, which Coracle nodes also
- * implement. Obtain it from {@link GrpcClient#raftService}. Futures fail with a {@link CallException}, at the latest
- * when their timeout expires. This class is thread-safe.
+ * A client for one node's {@code raft_service.RaftService}, the gRPC service of the Rust library raftify, which Coracle
+ * nodes also implement. Obtain it from {@link GrpcClient#raftService}. Futures fail with a {@link CallException}, at
+ * the latest when their timeout expires. This class is thread-safe.
  */
 public final class RaftServiceClient {
     private final RpcClient client;

@@ -11,9 +11,9 @@ import java.util.Objects;
 import java.util.zip.CRC32C;
 
 /**
- * Encodes and decodes graphs of {@link SchemaTypeNode}s. The format is a version byte, a CRC-32C of the remaining bytes, and
- * a {@link Graph}. It extends the format of {@code Codec.Shaped.shape}, so this class can also read the schemas that
- * earlier releases wrote.
+ * Encodes and decodes graphs of {@link SchemaTypeNode}s. The format is a version byte, a CRC-32C of the remaining
+ * bytes, and a {@link Graph}. It extends the format of {@code Codec.Shaped.shape}, so this class can also read the
+ * schemas that earlier releases wrote.
  */
 public final class SchemaSerializer {
     private static final Codec<Graph> CODEC = Codec.records(Graph.class);

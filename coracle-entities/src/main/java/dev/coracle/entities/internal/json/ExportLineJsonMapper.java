@@ -52,7 +52,8 @@ public final class ExportLineJsonMapper {
 
     /** Creates a mapper between entities' binary values and the JSON lines of an export file.
      *
-     * @param schemas the cluster's current schemas of the entity type. They also apply to an imported file that does not list its own schemas
+     * @param schemas the cluster's current schemas of the entity type. They also apply to an imported file that does
+     *     not list its own schemas
      */
     public ExportLineJsonMapper(Map<String, byte[]> schemas) {
         schemas.forEach((role, bytes) -> ofLeader.put(role, schemaOf(bytes)));
@@ -142,8 +143,8 @@ public final class ExportLineJsonMapper {
     }
 
     /**
-     * Converts a JSON object from {@link JsonObjectReader} to an export line. If the object is the file's header, its schemas
-     * are used for all later lines.
+     * Converts a JSON object from {@link JsonObjectReader} to an export line. If the object is the file's header, its
+     * schemas are used for all later lines.
      *
      * @throws IllegalArgumentException with a message that begins with the name of the invalid field
      */

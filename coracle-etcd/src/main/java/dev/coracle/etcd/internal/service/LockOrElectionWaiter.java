@@ -147,10 +147,9 @@ final class LockOrElectionWaiter {
     }
 
     /**
-     * Returns the operation to run if an earlier call has already put this call's key in the lock's queue. If the
-     * earlier call was abandoned, its deletion of the key may still be in flight. The operation rewrites the key, so
-     * that this deletion no longer matches the key's version. If the earlier call acquired the lock, no deletion is
-     * pending, and the key is rewritten only to change its value.
+     * Returns the operation that reuses a key which an earlier call left in the lock's queue. An abandoned call may
+     * still be deleting that key, so the operation rewrites the key to make the conditional deletion fail. A key that
+     * already holds the lock is rewritten only to change its value.
      */
     private Op takeOver(Op.Put put) {
         Op.Put again = setsValue ? put : new Op.Put(put.key(), ByteString.EMPTY, 0, 0, true, true, false);

@@ -20,10 +20,10 @@ public sealed interface OutboxAndTimerLogEntry {
     byte[] encode();
 
     /**
-     * Enables effects for a group, and assigns the {@link EventSourceIdentity} under which the group sends events and
-     * messages. Later entries of this type are ignored, except in a copy of the group that was restored under another
-     * name. Such a copy adopts the new identity, and drops its pending messages, because the original group delivers
-     * them.
+     * Enables events, messages and timers for a group, and assigns the ID that identifies the group as a sender. A
+     * second entry of this type is ignored, unless the group was restored from a backup under another name. The
+     * restored copy takes its ID from the second entry, and drops its pending messages, because the original group
+     * delivers them.
      */
     record Begin(long identity, String group, boolean active, long cluster) implements OutboxAndTimerLogEntry {
         @Override
@@ -205,7 +205,8 @@ public sealed interface OutboxAndTimerLogEntry {
 
     /**
      * Switches a group to data format version (format level) 8. From then on, the leader writes checksums of the
-     * commands' effects to the log. The entry types declared after this one also require level 8 or above.
+     * commands' events, messages and timers to the log. The entry types declared after this one also require level 8 or
+     * above.
      */
     record StartRecording() implements OutboxAndTimerLogEntry {
         @Override
@@ -215,8 +216,8 @@ public sealed interface OutboxAndTimerLogEntry {
     }
 
     /**
-     * The leader's {@linkplain SideEffectChecksumBuffer checksum} of the effects that a range of log entries produced.
-     * The range is from index {@code after} (exclusive) to {@code last} (inclusive).
+     * The leader's {@linkplain SideEffectChecksumBuffer checksum} of the events, messages and timers that a range of
+     * log entries produced. The range is from index {@code after} (exclusive) to {@code last} (inclusive).
      *
      * @param applicationVersion the leader's application version
      */
@@ -312,7 +313,8 @@ public sealed interface OutboxAndTimerLogEntry {
 
     /**
      * Switches a group to data format version (format level) 9. From then on, {@link SideEffectCollector} puts each
-     * command's effects in a canonical order. As at level 8, the leader also writes digests of the effects to the log.
+     * command's events, messages and timers in a canonical order. As at level 8, the leader also writes digests of the
+     * effects to the log.
      */
     record StartNormalizing() implements OutboxAndTimerLogEntry {
         @Override

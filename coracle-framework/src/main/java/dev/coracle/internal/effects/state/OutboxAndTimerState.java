@@ -40,9 +40,9 @@ public final class OutboxAndTimerState {
     private static final int WITH_BINDINGS = 2;
 
     /**
-     * The snapshot format version that adds two fields: the digests (checksums) of the group's effects, and whether the
-     * group is being deleted and so refuses input. This version is written once the group has applied a
-     * {@link OutboxAndTimerLogEntry.StartRecording} entry.
+     * The snapshot format version that adds two fields: the digests (checksums) of the group's events, messages and
+     * timers, and whether the group is being deleted and so refuses input. This version is written once the group has
+     * applied a {@link OutboxAndTimerLogEntry.StartRecording} entry.
      */
     private static final int WITH_DIGESTS = 3;
 
@@ -150,8 +150,9 @@ public final class OutboxAndTimerState {
     }
 
     /**
-     * Sets the listener that is called on the state machine's thread when there are new effects whose digest (checksum)
-     * must be written to the log; see {@link #nextDigest}. Must be called before the state machine's thread starts.
+     * Sets the listener that is called on the state machine's thread when there are new events, messages and timers
+     * whose digest (checksum) must be written to the log; see {@link #nextDigest}. Must be called before the state
+     * machine's thread starts.
      */
     public void onUnrecorded(Runnable listener) {
         onUnrecorded = listener;

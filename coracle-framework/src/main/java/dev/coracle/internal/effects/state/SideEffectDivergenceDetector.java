@@ -93,9 +93,9 @@ public final class SideEffectDivergenceDetector {
     }
 
     /**
-     * Returns whether a snapshot may be taken. Snapshots are forbidden while this member's effects differ from their
-     * checksums (digests) in the log. After a restart, they are also forbidden until the member has rechecked every
-     * digest that it had checked before the restart.
+     * Returns whether a snapshot may be taken. Snapshots are forbidden while this member's events, messages and timers
+     * differ from their checksums (digests) in the log. After a restart, they are also forbidden until the member has
+     * rechecked every digest that it had checked before the restart.
      */
     boolean mayPin(long recordedIndex) {
         return mismatch == null && recordedIndex >= agreed().last();
@@ -135,9 +135,9 @@ public final class SideEffectDivergenceDetector {
     }
 
     /**
-     * Returns whether this member may keep its own effects although no voter's effects match the given digest
-     * (checksum) in the log. That depends on how this member's application version compares with the version that wrote
-     * the digest:
+     * Returns whether this member may keep its own events, messages and timers although no voter's effects match the
+     * given digest (checksum) in the log. That depends on how this member's application version compares with the
+     * version that wrote the digest:
      *
      * <ul>
      *   <li>If it is older, the result is true.

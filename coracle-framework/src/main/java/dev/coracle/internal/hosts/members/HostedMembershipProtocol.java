@@ -119,7 +119,11 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
         worker.execute(this::check);
     }
 
-    /** Updates this Raft group's metadata, which lists the hosts that should have its replicas. If the metadata has changed, schedules a check of whether the actual members still match. Called on the worker thread of the cluster's metadata group. */
+    /**
+     * Updates this Raft group's metadata, which lists the hosts that should have its replicas. If the metadata has
+     * changed, schedules a check of whether the actual members still match. Called on the worker thread of the
+     * cluster's metadata group.
+     */
     public void onRow(GroupMetadata current) {
         if (!current.equals(row)) {
             row = current;

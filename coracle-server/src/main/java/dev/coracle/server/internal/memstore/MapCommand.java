@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A command for memstore's map. Its result is false if it has a condition that did not hold, and true otherwise. A
- * cluster with raftify nodes supports only {@link InsertCommand}, the only variant of raftify's command enum.
+ * cluster with raftify nodes supports only {@link InsertCommand}, the only variant of the Rust library raftify's
+ * command enum.
  */
 public sealed interface MapCommand permits InsertCommand, PutOrDeleteCommand {
     /** The command codec, which uses bincode like raftify's memstore. */

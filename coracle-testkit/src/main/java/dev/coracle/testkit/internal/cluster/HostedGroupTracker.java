@@ -43,7 +43,10 @@ public final class HostedGroupTracker<C, R extends @Nullable Object> extends Raf
     /** The most recently started replica on each host. */
     private final Map<Integer, World.Replica> replicas = new HashMap<>();
 
-    /** For each host, the Raft node of the replica on which a stop callback has already been registered. */
+    /**
+     * The Raft nodes that already have a stop listener, by host number. The map prevents adding a second listener to a
+     * node.
+     */
     private final Map<Integer, RaftNode> watched = new HashMap<>();
 
     /**

@@ -35,8 +35,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link TestClusterMachines} of simulated machines. It restarts crashed hosts as a process supervisor would, and injects only
- * faults that lose no synced data.
+ * A {@link TestClusterMachines} of simulated machines. It restarts crashed hosts as a process supervisor would, and
+ * injects only faults that lose no synced data.
  */
 final class SimulatedHostInfrastructure implements TestClusterMachines {
     private static final List<Fault> FAULTS = List.of(

@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A request that arrived over gRPC or over Coracle's own TCP protocol. Enforces the server's limits on pending requests, and completes the request exactly once. */
+/**
+ * A request that arrived over gRPC or over Coracle's own TCP protocol. Enforces the server's limits on pending
+ * requests, and completes the request exactly once.
+ */
 final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Query {
     private static final Logger LOG = LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
 

@@ -32,7 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves raftify's gRPC service. Raft messages go to the node, all other requests to the {@link RaftServiceHandler}.
+ * Serves the Rust library raftify's gRPC service. Raft messages go to the node, all other requests to the
+ * {@link RaftServiceHandler}.
  */
 public final class RaftService {
     private static final Logger LOG = LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
