@@ -1,7 +1,7 @@
 package dev.coracle.codec;
 
 /**
- * The log entry of the Rust library raftify's memstore example, which sets a key to a value.
+ * The log entry of raftify's memstore example, which sets a key to a value.
  *
  * @param key the key, an unsigned number
  * @param value the value

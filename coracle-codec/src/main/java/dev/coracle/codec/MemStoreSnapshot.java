@@ -4,7 +4,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * The snapshot of the Rust library raftify's memstore example, which contains its whole map.
+ * The snapshot of raftify's memstore example, which contains its whole map.
  *
  * @param values an unmodifiable map of the values, sorted by unsigned key
  */

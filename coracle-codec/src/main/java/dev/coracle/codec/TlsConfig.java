@@ -3,7 +3,7 @@ package dev.coracle.codec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The TLS settings that the Rust library raftify's members exchange for connecting to each other. The paths refer to
+ * The TLS settings that raftify's members exchange for connecting to each other. The paths refer to
  * the machine that sent them.
  *
  * @param certPath the path of the certificate

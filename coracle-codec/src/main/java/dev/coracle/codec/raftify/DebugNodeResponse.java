@@ -8,7 +8,7 @@ import dev.coracle.codec.ProtobufWriter;
 import java.io.IOException;
 
 /**
- * The response to the Rust library raftify's {@code DebugNode} call.
+ * The response to raftify's {@code DebugNode} call.
  *
  * @param resultJson the node's Raft status as a JSON object
  */

@@ -8,7 +8,7 @@ import dev.coracle.codec.ProtobufWriter;
 import java.io.IOException;
 
 /**
- * The response to the Rust library raftify's {@code GetPeers} call.
+ * The response to raftify's {@code GetPeers} call.
  *
  * @param peersJson a JSON object that maps each node ID to an object with {@code addr}, {@code initial_role} and
  *     {@code client_tls_config}

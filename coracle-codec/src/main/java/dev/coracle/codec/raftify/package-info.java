@@ -1,5 +1,5 @@
 /**
- * The messages of the Rust library raftify's gRPC service {@code raft_service.RaftService}, each as a record with its
+ * The messages of raftify's gRPC service {@code raft_service.RaftService}, each as a record with its
  * codec. The same service also carries Raft messages, which {@link dev.coracle.codec.RaftRsCodec} encodes.
  */
 @NullMarked

@@ -1,5 +1,5 @@
 /**
- * the Rust library raftify's memstore as an example to copy: a replicated map from numbers to texts, with a web API.
+ * raftify's memstore as an example to copy: a replicated map from numbers to texts, with a web API.
  * Read {@code Insert}, {@code HashStore}, {@code WebApi} and {@link dev.coracle.examples.memstore.Main}, in that order.
  * The deprecated classes only forward to the server's commands.
  */

@@ -48,7 +48,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Performs tasks on a leader that runs raftify, by translating them to the Rust library raftify's requests. A raftify
+ * Performs tasks on a leader that runs raftify, by translating them to raftify's requests. A raftify
  * response may falsely report success, so this class confirms each outcome in the local log. If the log does not
  * confirm the outcome by the deadline, the outcome is reported as unknown.
  *

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Defines how entries, configuration changes and snapshot headers are encoded. There is one implementation for
- * Coracle's native format and one for the Rust library raftify's.
+ * Coracle's native format and one for raftify's.
  */
 public interface LogFormat {
 

@@ -6,7 +6,7 @@ import dev.coracle.raft.Status;
 import java.util.List;
 import java.util.StringJoiner;
 
-/** Formats a status as the JSON of the Rust library raftify's {@code DebugNode} reply. */
+/** Formats a status as the JSON of raftify's {@code DebugNode} reply. */
 public final class StatusJson {
     private StatusJson() {}
 

@@ -53,7 +53,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A node's gRPC transport. On a single port, it carries Raft messages and snapshots between peers, request-response
- * calls, and the Rust library raftify's service. Calls are served as soon as the port is bound, and peers' streams are
+ * calls, and raftify's service. Calls are served as soon as the port is bound, and peers' streams are
  * accepted once the node has started.
  *
  * <p>Each peer is reached through one long-lived stream, which begins with a {@link Handshake}. A node with a different

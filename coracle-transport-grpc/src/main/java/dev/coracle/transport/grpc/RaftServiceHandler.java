@@ -12,7 +12,7 @@ import dev.coracle.codec.raftify.RequestIdArgs;
 import dev.coracle.codec.raftify.RequestIdResponse;
 
 /**
- * Handles the requests of the Rust library raftify's gRPC service, and responds immediately or later. The transport
+ * Handles the requests of raftify's gRPC service, and responds immediately or later. The transport
  * handles the service's {@code SendMessage} method itself. The methods run on one of a few transport threads, so slow
  * work must be handed to another thread. An exception is reported to the caller.
  */

@@ -68,8 +68,8 @@ public final class ClockSkewMonitor {
     private volatile ClockSkewMeasurement vote = new ClockSkewMeasurement(false, 0, List.of());
 
     /**
-     * The leader and this member's wall clock offset at the last successful clock skew check, or null if no check has
-     * succeeded. A new leader or a jump of the wall clock invalidates the check.
+     * The leader and this member's wall clock offset at the last successful clock skew check, or null if no check is
+     * valid. A new leader or a jump of the wall clock invalidates the check.
      */
     private volatile EntryTimestampClock.@Nullable Basis confirmed;
 

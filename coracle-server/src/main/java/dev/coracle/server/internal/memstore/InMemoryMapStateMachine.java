@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The in-memory state machine: a map from unsigned 64-bit integers to strings.
  *
- * <p>Its snapshots use the bincode format of the Rust library raftify's memstore: the number of entries, and then each
+ * <p>Its snapshots use the bincode format of raftify's memstore: the number of entries, and then each
  * entry's key, value length in bytes and value. Numbers are little-endian u64. Entries are sorted by key, so that equal
  * states produce equal bytes.
  */

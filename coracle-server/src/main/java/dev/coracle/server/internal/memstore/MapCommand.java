@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A command for memstore's map. Its result is false if it has a condition that did not hold, and true otherwise. A
- * cluster with raftify nodes supports only {@link InsertCommand}, the only variant of the Rust library raftify's
+ * cluster with raftify nodes supports only {@link InsertCommand}, the only variant of raftify's
  * command enum.
  */
 public sealed interface MapCommand permits InsertCommand, PutOrDeleteCommand {

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The settings from a raftify configuration file: either memstore's {@code common_raftnode_config.toml}, or a file with
- * the tables of the Rust library raftify's {@code load_configs}. Every key is optional, and may be at the top level or
+ * the tables of raftify's {@code load_configs}. Every key is optional, and may be at the top level or
  * in any of the tables.
  *
  * @param tickInterval the length of a tick; {@code tick_interval}, in seconds

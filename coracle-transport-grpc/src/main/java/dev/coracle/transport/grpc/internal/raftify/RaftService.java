@@ -32,7 +32,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the Rust library raftify's gRPC service. Raft messages go to the node, all other requests to the
+ * Serves raftify's gRPC service. Raft messages go to the node, all other requests to the
  * {@link RaftServiceHandler}.
  */
 public final class RaftService {

@@ -14,7 +14,7 @@ import dev.coracle.codec.raftify.RequestIdResponse;
 import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
 import io.grpc.MethodDescriptor;
 
-/** The methods of the Rust library raftify's service. */
+/** The methods of raftify's service. */
 public final class RaftServiceMethods {
     static final String SERVICE = "raft_service.RaftService";
 

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The link to a peer that speaks the Rust library raftify's protocol. Each message is one unary call, started after the
+ * The link to a peer that speaks raftify's protocol. Each message is one unary call, started after the
  * previous one is acknowledged, which preserves their order. Snapshots are sent separately.
  */
 public final class RaftifyLink extends PeerLink {

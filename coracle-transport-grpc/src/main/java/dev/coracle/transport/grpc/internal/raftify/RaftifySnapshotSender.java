@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a snapshot as a single message to a peer that speaks the Rust library raftify's protocol. The data is read from
+ * Sends a snapshot as a single message to a peer that speaks raftify's protocol. The data is read from
  * the store straight into the connection's buffers, so all of it is in direct memory until it has been sent.
  */
 public final class RaftifySnapshotSender extends OutgoingSnapshot {

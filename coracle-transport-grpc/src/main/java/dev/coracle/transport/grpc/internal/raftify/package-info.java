@@ -1,5 +1,5 @@
 /**
- * the Rust library raftify's protocol: its gRPC service, and messages and snapshots as unary calls.
+ * raftify's protocol: its gRPC service, and messages and snapshots as unary calls.
  *
  * <p>It may use the value types and callback interfaces of the API, and {@code support}, {@code tls}, {@code wire},
  * {@code frames}, {@code dial}, {@code port}, {@code local}, {@code calls}, {@code streams} and {@code snapshots}.
