@@ -6,7 +6,7 @@ import dev.coracle.ClusterClient;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.Raft;
-import dev.coracle.examples.ThisProgram;
+import dev.coracle.examples.ChildJvmCommandBuilder;
 import dev.coracle.store.Op;
 import dev.coracle.store.Store;
 import dev.coracle.testsupport.Await;
@@ -39,11 +39,11 @@ class StaleNamesTest {
     void callsReachTheRightMemberOnceItsNameIsRight(@TempDir Path folder) throws Exception {
         Path security = Files.writeString(
                 folder.resolve("security"), "networkaddress.cache.ttl=0\nnetworkaddress.cache.negative.ttl=0\n");
-        List<String> options = new ArrayList<>(ThisProgram.SMALL);
+        List<String> options = new ArrayList<>(ChildJvmCommandBuilder.SMALL);
         options.add("-Djdk.net.hosts.file=" + folder.resolve("hosts"));
         options.add("-Djava.security.properties=" + security);
         Path output = folder.resolve("output");
-        Process process = new ProcessBuilder(ThisProgram.command(options, StaleNamesTest.class.getName()))
+        Process process = new ProcessBuilder(ChildJvmCommandBuilder.command(options, StaleNamesTest.class.getName()))
                 .directory(folder.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.TlsFiles;
 import dev.coracle.etcd.EtcdServer;
-import dev.coracle.examples.ThisProgram;
+import dev.coracle.examples.ChildJvmCommandBuilder;
 import dev.coracle.store.Store;
 import dev.coracle.testsupport.Keytool;
 import java.nio.file.Files;
@@ -32,9 +32,9 @@ class UnderscoreNamesTest {
         // keytool refuses an underscore in an alternative name, but not in the common name.
         Keytool.run(
                 folder.resolve("member.p12"), PASSWORD, "-genkeypair", "-keyalg", "EC", "-dname", "CN=shop_store_1");
-        List<String> options = new ArrayList<>(ThisProgram.SMALL);
+        List<String> options = new ArrayList<>(ChildJvmCommandBuilder.SMALL);
         options.add("-Djdk.net.hosts.file=" + hosts);
-        run(ThisProgram.command(options, UnderscoreNamesTest.class.getName()));
+        run(ChildJvmCommandBuilder.command(options, UnderscoreNamesTest.class.getName()));
     }
 
     private void run(List<String> command) throws Exception {

@@ -61,10 +61,10 @@ public final class HostProcesses implements AutoCloseable {
 
     /** Starts or restarts a host with additional JVM options. */
     public void start(String address, List<String> jvmOptions) throws IOException {
-        List<String> options = new ArrayList<>(ThisProgram.SMALL);
+        List<String> options = new ArrayList<>(ChildJvmCommandBuilder.SMALL);
         options.addAll(jvmOptions);
         Path directory = directory(address);
-        List<String> command = new ArrayList<>(ThisProgram.command(options, program.getName()));
+        List<String> command = new ArrayList<>(ChildJvmCommandBuilder.command(options, program.getName()));
         command.addAll(List.of(directory.toString(), address));
         command.addAll(addresses);
         processes.put(

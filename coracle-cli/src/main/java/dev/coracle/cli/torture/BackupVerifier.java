@@ -6,10 +6,10 @@ import dev.coracle.StartException;
 import dev.coracle.StoppedMember;
 import dev.coracle.cli.torture.ExternalCommandRunner.ShellException;
 import dev.coracle.cli.torture.RequestHistoryRecorder.OnceWrite;
-import dev.coracle.examples.Folders;
-import dev.coracle.examples.ThisProgram;
+import dev.coracle.examples.ChildJvmCommandBuilder;
+import dev.coracle.examples.WorkingDirectories;
+import dev.coracle.examples.demo.MemstoreHttpClient;
 import dev.coracle.examples.demo.MemstoreProcess;
-import dev.coracle.examples.demo.Web;
 import dev.coracle.node.StorageException;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 final class BackupVerifier implements AutoCloseable {
     private static final int MEAN_PAUSE_MILLIS = 3_000;
     private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
-    private static final Web.Answer ABSENT = new Web.Answer(404, "");
+    private static final MemstoreHttpClient.Answer ABSENT = new MemstoreHttpClient.Answer(404, "");
 
     private final List<ClusterMemberProcess> members;
     private final ReadWriteWorkload clients;
@@ -47,7 +47,7 @@ final class BackupVerifier implements AutoCloseable {
     private final Path directory;
     private final MemstoreProcess restored;
     private final List<String> restoredOptions;
-    private final Web web = new Web(Web.PATIENT);
+    private final MemstoreHttpClient web = new MemstoreHttpClient(MemstoreHttpClient.PATIENT);
     private final Thread thread = new Thread(this::run, "torture-backups");
     private final CountDownLatch finishing = new CountDownLatch(1);
     private final AtomicInteger complete = new AtomicInteger();
@@ -76,7 +76,7 @@ final class BackupVerifier implements AutoCloseable {
                 0,
                 directory,
                 options.folder().resolve("restored.log"),
-                ThisProgram.command(ThisProgram.SMALL, options.mainClass()));
+                ChildJvmCommandBuilder.command(ChildJvmCommandBuilder.SMALL, options.mainClass()));
     }
 
     void start() {
@@ -144,20 +144,20 @@ final class BackupVerifier implements AutoCloseable {
             return;
         }
         Files.write(file, backup.toByteArray());
-        Map<Long, Web.Answer> found = restore();
+        Map<Long, MemstoreHttpClient.Answer> found = restore();
         reads.forEach((key, read) -> recorder.wasRead(read, found.getOrDefault(key, ABSENT)));
         LostWriteCheckResult back = LostWriteCheckResult.of(before, found);
         if (!back.lost().isEmpty()) {
             throw new IOException("it lacks " + back.lost().size() + " of " + back.acknowledged() + " writes"
                     + ClusterTortureRun.some(back.lost()));
         }
-        Folders.delete(directory);
+        WorkingDirectories.delete(directory);
         compared.set(back.acknowledged());
         complete.incrementAndGet();
     }
 
     /** Restores the backup into a new memstore, and returns all of its entries. */
-    private Map<Long, Web.Answer> restore()
+    private Map<Long, MemstoreHttpClient.Answer> restore()
             throws IOException, StartException, StorageException, ShellException, InterruptedException {
         try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
             StoppedMember.restore(in, directory);
@@ -179,8 +179,8 @@ final class BackupVerifier implements AutoCloseable {
         }
     }
 
-    private Map<Long, Web.Answer> entries() throws IOException, InterruptedException {
-        Map<Long, Web.Answer> found = new TreeMap<>();
+    private Map<Long, MemstoreHttpClient.Answer> entries() throws IOException, InterruptedException {
+        Map<Long, MemstoreHttpClient.Answer> found = new TreeMap<>();
         String after = "";
         do {
             JsonNode page = web.json(restored, "/store?limit=1000" + after);
@@ -190,7 +190,7 @@ final class BackupVerifier implements AutoCloseable {
             for (JsonNode entry : page.path("entries")) {
                 found.put(
                         entry.path("key").asLong(),
-                        new Web.Answer(200, entry.path("value").asText()));
+                        new MemstoreHttpClient.Answer(200, entry.path("value").asText()));
             }
             after = page.has("next") ? "&after=" + page.path("next").asText() : "";
         } while (!after.isEmpty());

@@ -4,7 +4,7 @@ import dev.coracle.HostClient;
 import dev.coracle.examples.bank.Bank;
 import dev.coracle.examples.bank.Customers;
 import dev.coracle.examples.ledger.Ledger;
-import dev.coracle.examples.ledger.Payers;
+import dev.coracle.examples.ledger.TransferWorkload;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,7 +36,7 @@ record BankWorkload(Runnable stop, BankWorkload.Audit audit) {
     static BankWorkload ofEntities(HostClient client, Path statement) throws InterruptedException, ExecutionException {
         Ledger bank = new Ledger(client, statement);
         bank.open();
-        Payers payers = bank.serve(2 * IN_FLIGHT);
+        TransferWorkload payers = bank.serve(2 * IN_FLIGHT);
         payers.setPause(Duration.ofMillis(10));
         return new BankWorkload(payers::stop, () -> {
             payers.finish();

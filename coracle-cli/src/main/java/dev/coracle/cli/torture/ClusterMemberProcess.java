@@ -1,8 +1,8 @@
 package dev.coracle.cli.torture;
 
 import dev.coracle.cli.torture.ExternalCommandRunner.ShellException;
+import dev.coracle.examples.demo.MemstoreHttpClient;
 import dev.coracle.examples.demo.MemstoreProcess;
-import dev.coracle.examples.demo.Web;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -102,7 +102,7 @@ final class ClusterMemberProcess {
     }
 
     /** Polls a recently started process, and records whether it now responds to requests. */
-    void look(Web web) throws InterruptedException {
+    void look(MemstoreHttpClient web) throws InterruptedException {
         if (state == State.RUNNING && !answers) {
             answers = web.get(process, "/debug").isOk();
         }

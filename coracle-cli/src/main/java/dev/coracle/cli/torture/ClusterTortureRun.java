@@ -4,9 +4,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.coracle.cli.torture.ExternalCommandRunner.ShellException;
 import dev.coracle.cli.torture.FaultSchedule.Step;
 import dev.coracle.cli.torture.RequestHistoryRecorder.OnceWrite;
-import dev.coracle.examples.ThisProgram;
+import dev.coracle.examples.ChildJvmCommandBuilder;
+import dev.coracle.examples.demo.MemstoreHttpClient;
 import dev.coracle.examples.demo.MemstoreProcess;
-import dev.coracle.examples.demo.Web;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.testkit.history.KeyValueMap;
 import dev.coracle.testkit.history.LinearizabilityChecker;
@@ -62,7 +62,7 @@ final class ClusterTortureRun implements TortureRun {
 
     private final Options options;
     private final Consumer<String> out;
-    private final Web web = new Web(Web.PATIENT);
+    private final MemstoreHttpClient web = new MemstoreHttpClient(MemstoreHttpClient.PATIENT);
     /** The members under test. The shutdown hook also reads this list. */
     private final List<ClusterMemberProcess> members = new CopyOnWriteArrayList<>();
 
@@ -251,9 +251,10 @@ final class ClusterTortureRun implements TortureRun {
         }
         launch.addAll(
                 isNewer
-                        ? ThisProgram.command(ThisProgram.SMALL, options.mainClass)
+                        ? ChildJvmCommandBuilder.command(ChildJvmCommandBuilder.SMALL, options.mainClass)
                         // The jar alone suffices as the class path, because its manifest lists its dependencies.
-                        : ThisProgram.command(ThisProgram.SMALL, String.valueOf(options.older), options.mainClass));
+                        : ChildJvmCommandBuilder.command(
+                                ChildJvmCommandBuilder.SMALL, String.valueOf(options.older), options.mainClass));
         if (hosts != null) {
             launch.addAll(List.of("torture", MultiGroupTortureSupport.AS_HOST));
         }
@@ -463,10 +464,10 @@ final class ClusterTortureRun implements TortureRun {
      * reported outcome of that write.
      */
     private void readBack(ReadWriteWorkload clients, RequestHistoryRecorder recorder) throws InterruptedException {
-        Map<Long, Web.Answer> found = new TreeMap<>();
+        Map<Long, MemstoreHttpClient.Answer> found = new TreeMap<>();
         int unread = 0;
         for (long key : recorder.keys()) {
-            Web.Answer answer = new Web.Answer(Web.Answer.LOST, "");
+            MemstoreHttpClient.Answer answer = new MemstoreHttpClient.Answer(MemstoreHttpClient.Answer.LOST, "");
             for (int attempt = 0; attempt < READ_ATTEMPTS && !answer.isOk() && answer.status() != 404; attempt++) {
                 ClusterMemberProcess member = members.get((int) ((key + attempt) % members.size()));
                 answer = clients.read("last reader", member, key);

@@ -1,7 +1,7 @@
 package dev.coracle.cli.torture;
 
 import dev.coracle.cli.torture.RequestHistoryRecorder.OnceWrite;
-import dev.coracle.examples.demo.Web.Answer;
+import dev.coracle.examples.demo.MemstoreHttpClient.Answer;
 import dev.coracle.testkit.history.Outcome;
 import java.util.ArrayList;
 import java.util.List;

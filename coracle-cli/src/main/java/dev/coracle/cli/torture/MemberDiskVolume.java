@@ -1,7 +1,7 @@
 package dev.coracle.cli.torture;
 
 import dev.coracle.cli.torture.ExternalCommandRunner.ShellException;
-import dev.coracle.examples.Folders;
+import dev.coracle.examples.WorkingDirectories;
 import dev.coracle.wal.shared.HostDirectoryLayout;
 import dev.coracle.wal.shared.HostStorage;
 import java.io.IOException;
@@ -77,7 +77,7 @@ final class MemberDiskVolume {
 
     /** Deletes the data directory and syncs the deletion, so that a power cut cannot bring the directory back. */
     void wipe() throws IOException, ShellException, InterruptedException {
-        Folders.delete(data());
+        WorkingDirectories.delete(data());
         sync();
     }
 

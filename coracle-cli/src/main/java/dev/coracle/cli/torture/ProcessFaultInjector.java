@@ -2,7 +2,7 @@ package dev.coracle.cli.torture;
 
 import dev.coracle.cli.torture.ExternalCommandRunner.ShellException;
 import dev.coracle.cli.torture.FaultSchedule.Step;
-import dev.coracle.examples.demo.Web;
+import dev.coracle.examples.demo.MemstoreHttpClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,13 +35,13 @@ final class ProcessFaultInjector {
     private final Path folder;
     private final Consumer<String> out;
     /** The HTTP client for use during faults. Its timeout is short because a member may be paused. */
-    private final Web web = new Web(Duration.ofMillis(300));
+    private final MemstoreHttpClient web = new MemstoreHttpClient(Duration.ofMillis(300));
 
     /**
      * The HTTP client for use while no fault is active. Its timeout is longer because a host queries all other hosts
      * before it responds.
      */
-    private final Web patientWeb = new Web(Duration.ofSeconds(3));
+    private final MemstoreHttpClient patientWeb = new MemstoreHttpClient(Duration.ofSeconds(3));
 
     private final long beginNanos = System.nanoTime();
     private final List<Active> active = new ArrayList<>();

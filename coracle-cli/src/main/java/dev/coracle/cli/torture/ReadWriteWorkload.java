@@ -1,7 +1,7 @@
 package dev.coracle.cli.torture;
 
 import dev.coracle.cli.torture.RequestHistoryRecorder.OnceWrite;
-import dev.coracle.examples.demo.Web;
+import dev.coracle.examples.demo.MemstoreHttpClient;
 import dev.coracle.testkit.history.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,8 +39,8 @@ final class ReadWriteWorkload {
 
     private final List<ClusterMemberProcess> members;
     private final RequestHistoryRecorder recorder;
-    private final Web impatient = new Web(PATIENCE);
-    private final Web patient = new Web(Web.PATIENT);
+    private final MemstoreHttpClient impatient = new MemstoreHttpClient(PATIENCE);
+    private final MemstoreHttpClient patient = new MemstoreHttpClient(MemstoreHttpClient.PATIENT);
     private final List<Thread> threads = new ArrayList<>();
     private final AtomicInteger values = new AtomicInteger();
     private final AtomicLong nextOnceKey = new AtomicLong(FIRST_ONCE_KEY);
@@ -55,7 +55,8 @@ final class ReadWriteWorkload {
          * Writes {@code value} to a key, or reads the key if {@code value} is null. The request normally goes to
          * {@code member}, but an implementation may choose another member.
          */
-        Web.Answer send(ClusterMemberProcess member, long key, @Nullable String value) throws InterruptedException;
+        MemstoreHttpClient.Answer send(ClusterMemberProcess member, long key, @Nullable String value)
+                throws InterruptedException;
     }
 
     ReadWriteWorkload(List<ClusterMemberProcess> members, RequestHistoryRecorder recorder) {
@@ -63,7 +64,7 @@ final class ReadWriteWorkload {
         this.recorder = recorder;
     }
 
-    private static Route through(Web web) {
+    private static Route through(MemstoreHttpClient web) {
         return (member, key, value) -> value == null
                 ? web.get(member.process(), "/store/" + key)
                 : web.put(member.process(), "/store/" + key + "/" + value);
@@ -79,9 +80,10 @@ final class ReadWriteWorkload {
         SplittableRandom random = new SplittableRandom(seed);
         for (int i = 1; i <= COUNT; i++) {
             boolean isPatient = i <= PATIENT_CLIENTS;
-            Web web = isPatient ? patient : impatient;
-            Route route =
-                    outside == null || i % 3 == 2 ? through(web) : outside.apply(isPatient ? Web.PATIENT : PATIENCE);
+            MemstoreHttpClient web = isPatient ? patient : impatient;
+            Route route = outside == null || i % 3 == 2
+                    ? through(web)
+                    : outside.apply(isPatient ? MemstoreHttpClient.PATIENT : PATIENCE);
             Client client = new Client("client " + i, web, route, random.split());
             Thread thread = new Thread(client::run, "torture-client-" + i);
             thread.setDaemon(true);
@@ -94,7 +96,7 @@ final class ReadWriteWorkload {
     void stop() throws InterruptedException {
         isOver = true;
         for (Thread thread : threads) {
-            thread.join(2 * Web.PATIENT.toMillis());
+            thread.join(2 * MemstoreHttpClient.PATIENT.toMillis());
         }
         if (failure != null) {
             throw new IllegalStateException("a client failed", failure);
@@ -128,36 +130,37 @@ final class ReadWriteWorkload {
     }
 
     /** Reads a key linearizably, and records the outcome in the history. */
-    Web.Answer read(String client, ClusterMemberProcess member, long key) throws InterruptedException {
+    MemstoreHttpClient.Answer read(String client, ClusterMemberProcess member, long key) throws InterruptedException {
         return read(client, through(patient), member, key);
     }
 
-    private Web.Answer read(String client, Route route, ClusterMemberProcess member, long key)
+    private MemstoreHttpClient.Answer read(String client, Route route, ClusterMemberProcess member, long key)
             throws InterruptedException {
         int operation = recorder.read(client, key);
-        Web.Answer answer = route.send(member, key, null);
+        MemstoreHttpClient.Answer answer = route.send(member, key, null);
         recorder.wasRead(operation, answer);
         return answer;
     }
 
-    private Outcome readStale(String client, Web web, ClusterMemberProcess member, long key)
+    private Outcome readStale(String client, MemstoreHttpClient web, ClusterMemberProcess member, long key)
             throws InterruptedException {
         int life = member.lives();
         long calledNanos = recorder.nowNanos();
-        Web.Answer answer = web.get(member.process(), "/store/" + key + "?consistency=stale");
+        MemstoreHttpClient.Answer answer = web.get(member.process(), "/store/" + key + "?consistency=stale");
         if (member.lives() != life) {
-            answer = new Web.Answer(Web.Answer.LOST, "either of two lives may have answered");
+            answer = new MemstoreHttpClient.Answer(
+                    MemstoreHttpClient.Answer.LOST, "either of two lives may have answered");
         }
         return recorder.wasReadStale(client, member.name() + ", life " + life, key, calledNanos, answer);
     }
 
     private final class Client {
         private final String name;
-        private final Web web;
+        private final MemstoreHttpClient web;
         private final Route route;
         private final SplittableRandom random;
 
-        Client(String name, Web web, Route route, SplittableRandom random) {
+        Client(String name, MemstoreHttpClient web, Route route, SplittableRandom random) {
             this.name = name;
             this.web = web;
             this.route = route;

@@ -3,7 +3,7 @@ package dev.coracle.cli.torture;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.coracle.cli.torture.ExternalCommandRunner.ShellException;
 import dev.coracle.cli.torture.FaultSchedule.Move;
-import dev.coracle.examples.demo.Web;
+import dev.coracle.examples.demo.MemstoreHttpClient;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,7 +34,7 @@ final class RollingUpgradeRunner {
     private final Programs programs;
     private final Runnable progress;
     private final Consumer<String> out;
-    private final Web web = new Web(Web.PATIENT);
+    private final MemstoreHttpClient web = new MemstoreHttpClient(MemstoreHttpClient.PATIENT);
     private final long beginNanos = System.nanoTime();
     private final List<String> failures = new ArrayList<>();
     private int snapshotsToNewer;

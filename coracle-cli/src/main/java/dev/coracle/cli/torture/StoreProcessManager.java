@@ -2,7 +2,7 @@ package dev.coracle.cli.torture;
 
 import dev.coracle.StartException;
 import dev.coracle.cli.torture.ExternalCommandRunner.ShellException;
-import dev.coracle.examples.ThisProgram;
+import dev.coracle.examples.ChildJvmCommandBuilder;
 import dev.coracle.node.StorageException;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -33,7 +33,7 @@ final class StoreProcessManager {
     private static final int HOLDERS = 3;
 
     /**
-     * The JVM option that sets the members' heap size, overriding the one in {@link ThisProgram#SMALL}. This heap is
+     * The JVM option that sets the members' heap size, overriding the one in {@link ChildJvmCommandBuilder#SMALL}. This heap is
      * smaller than the sum of the store's default memory limits.
      */
     private static final String HEAP = "-Xmx128m";
@@ -123,9 +123,9 @@ final class StoreProcessManager {
     }
 
     private ChildProcess start(String name, Consumer<String> onReport, String... part) throws IOException {
-        List<String> jvmOptions = new ArrayList<>(ThisProgram.SMALL);
+        List<String> jvmOptions = new ArrayList<>(ChildJvmCommandBuilder.SMALL);
         jvmOptions.add(HEAP);
-        List<String> command = new ArrayList<>(ThisProgram.command(jvmOptions, options.mainClass()));
+        List<String> command = new ArrayList<>(ChildJvmCommandBuilder.command(jvmOptions, options.mainClass()));
         command.addAll(List.of("torture", PART));
         command.addAll(List.of(part));
         ChildProcess child = new ChildProcess(name, command, options.folder(), onReport);

@@ -5,8 +5,8 @@ import dev.coracle.cli.torture.ClusterTortureRun.NotHereException;
 import dev.coracle.cli.torture.ExternalCommandRunner.ShellException;
 import dev.coracle.cli.torture.host.ShardedMapClient;
 import dev.coracle.cli.torture.host.TortureHostMain;
-import dev.coracle.examples.Folders;
-import dev.coracle.examples.ThisProgram;
+import dev.coracle.examples.ChildJvmCommandBuilder;
+import dev.coracle.examples.WorkingDirectories;
 import dev.coracle.node.FileDisk;
 import dev.coracle.server.Signals;
 import java.io.IOException;
@@ -274,7 +274,7 @@ public final class TortureCommand implements Callable<Integer> {
      */
     private int again(List<String> unshare) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(unshare);
-        command.addAll(ThisProgram.command(List.of(), mainClass));
+        command.addAll(ChildJvmCommandBuilder.command(List.of(), mainClass));
         command.addAll(List.of("torture", INSIDE, "--seed", String.valueOf(seed)));
         if (minutes != null) {
             command.addAll(List.of("--minutes", minutes.toPlainString()));
@@ -441,7 +441,7 @@ public final class TortureCommand implements Callable<Integer> {
         if (status == CommandLine.ExitCode.SOFTWARE || folder != null) {
             print("Disks and logs are kept in " + where);
         } else {
-            Folders.delete(where);
+            WorkingDirectories.delete(where);
         }
     }
 

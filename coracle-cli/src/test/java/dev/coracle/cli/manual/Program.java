@@ -1,6 +1,6 @@
 package dev.coracle.cli.manual;
 
-import dev.coracle.examples.ThisProgram;
+import dev.coracle.examples.ChildJvmCommandBuilder;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Jvm;
 import java.io.File;
@@ -41,7 +41,7 @@ final class Program implements AutoCloseable {
     Run start(String argument) throws IOException {
         Jvm jvm = Jvm.small();
         List<String> command =
-                ThisProgram.command(jvm.options(), jvm.classPath() + File.pathSeparator + folder, mainClass);
+                ChildJvmCommandBuilder.command(jvm.options(), jvm.classPath() + File.pathSeparator + folder, mainClass);
         command.add(argument);
         Path output = folder.resolve(runs.size() + ".out");
         Process process = new ProcessBuilder(command)

@@ -3,7 +3,7 @@ package dev.coracle.cli.torture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.cli.torture.RequestHistoryRecorder.OnceWrite;
-import dev.coracle.examples.demo.Web.Answer;
+import dev.coracle.examples.demo.MemstoreHttpClient.Answer;
 import dev.coracle.testkit.history.Outcome;
 import java.util.List;
 import java.util.Map;

@@ -4,11 +4,11 @@ import dev.coracle.HostClient;
 import dev.coracle.RaftException;
 import dev.coracle.StartException;
 import dev.coracle.StoppedHost;
-import dev.coracle.examples.Folders;
 import dev.coracle.examples.HostProcesses;
+import dev.coracle.examples.WorkingDirectories;
 import dev.coracle.examples.ledger.Ledger;
 import dev.coracle.examples.ledger.LedgerHost;
-import dev.coracle.examples.ledger.Payers;
+import dev.coracle.examples.ledger.TransferWorkload;
 import dev.coracle.node.StorageException;
 import dev.coracle.server.Signals;
 import java.io.ByteArrayInputStream;
@@ -70,7 +70,7 @@ public final class BankDemo implements Callable<Integer> {
             print("Data and logs are kept in %s", folder);
             return CommandLine.ExitCode.SOFTWARE;
         }
-        Folders.delete(folder);
+        WorkingDirectories.delete(folder);
         return status;
     }
 
@@ -85,7 +85,7 @@ public final class BankDemo implements Callable<Integer> {
             String victim = hosts.addresses().get(0);
             awaitCanStop(client, victim);
             print("Sending transfers and holds, with repetitions, and killing a host (SIGKILL) in the middle");
-            Payers payers = bank.serve(PAYERS);
+            TransferWorkload payers = bank.serve(PAYERS);
             try {
                 payers.await(REQUESTS);
                 hosts.kill(victim);
@@ -147,7 +147,7 @@ public final class BankDemo implements Callable<Integer> {
         print("Losing all hosts with their disks, and restoring that backup on a new one");
         for (String address : hosts.addresses()) {
             hosts.kill(address);
-            Folders.delete(hosts.directory(address));
+            WorkingDirectories.delete(hosts.directory(address));
         }
         StoppedHost.restore(
                 hosts.directory(hosts.addresses().get(0)),

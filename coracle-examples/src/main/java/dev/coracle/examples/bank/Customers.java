@@ -17,7 +17,7 @@ import java.util.stream.IntStream;
  * A workload that sends transfers and temporary holds on money until it is closed. Each request is sent twice, to
  * simulate a browser that retries after losing its connection.
  *
- * @deprecated the demo uses {@link dev.coracle.examples.ledger.Payers}
+ * @deprecated the demo uses {@link dev.coracle.examples.ledger.TransferWorkload}
  */
 @Deprecated
 public final class Customers implements AutoCloseable {

@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 final class ConcurrentWriteWorkload implements AutoCloseable {
     private static final int PAUSE_MILLIS = 20;
 
-    private final Web web;
+    private final MemstoreHttpClient web;
     private final List<MemstoreProcess> members;
     private final int keys;
     private final ExecutorService threads;
@@ -38,7 +38,7 @@ final class ConcurrentWriteWorkload implements AutoCloseable {
     }
 
     /** Creates writers for the keys from 0 to {@code keys} - 1, with one thread per member. */
-    ConcurrentWriteWorkload(Web web, List<MemstoreProcess> members, int keys) {
+    ConcurrentWriteWorkload(MemstoreHttpClient web, List<MemstoreProcess> members, int keys) {
         this.web = web;
         this.members = members;
         this.keys = keys;

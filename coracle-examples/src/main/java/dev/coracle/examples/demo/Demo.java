@@ -1,8 +1,8 @@
 package dev.coracle.examples.demo;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.coracle.examples.Folders;
-import dev.coracle.examples.ThisProgram;
+import dev.coracle.examples.ChildJvmCommandBuilder;
+import dev.coracle.examples.WorkingDirectories;
 import dev.coracle.examples.bank.BankDemo;
 import dev.coracle.examples.shards.ShardsDemo;
 import dev.coracle.node.FileDisk;
@@ -61,7 +61,7 @@ public final class Demo implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final String mainClass;
-    private final Web web = new Web(Web.PATIENT);
+    private final MemstoreHttpClient web = new MemstoreHttpClient(MemstoreHttpClient.PATIENT);
     /** The member processes. The shutdown hook's thread also reads this list. */
     private final List<MemstoreProcess> members = new CopyOnWriteArrayList<>();
 
@@ -150,7 +150,7 @@ public final class Demo implements Callable<Integer> {
         if (status == CommandLine.ExitCode.SOFTWARE || dataDirectory != null) {
             print("Data and logs are kept in " + folder);
         } else {
-            Folders.delete(folder);
+            WorkingDirectories.delete(folder);
         }
         return status;
     }
@@ -195,7 +195,7 @@ public final class Demo implements Callable<Integer> {
                     number,
                     folder.resolve("member-" + number),
                     folder.resolve("member-" + number + ".log"),
-                    ThisProgram.command(ThisProgram.SMALL, mainClass)));
+                    ChildJvmCommandBuilder.command(ChildJvmCommandBuilder.SMALL, mainClass)));
         }
         startAll(members.subList(0, 1));
         startAll(members.subList(1, 3));
@@ -325,7 +325,7 @@ public final class Demo implements Callable<Integer> {
         List<Integer> lost = new ArrayList<>();
         for (int key : writers.acknowledged()) {
             // Read from each member in turn, since every member must return what any member has acknowledged.
-            Web.Answer answer = web.get(members.get(key % members.size()), "/store/" + key);
+            MemstoreHttpClient.Answer answer = web.get(members.get(key % members.size()), "/store/" + key);
             if (!answer.isOk() || !answer.text().equals(ConcurrentWriteWorkload.value(key))) {
                 lost.add(key);
             }

@@ -61,8 +61,8 @@ public final class Ledger {
      * Starts {@code count} concurrent clients (payers) that send random requests. Call {@link #open} on this object
      * first.
      */
-    public Payers serve(int count) {
-        return new Payers(accounts, audit, count);
+    public TransferWorkload serve(int count) {
+        return new TransferWorkload(accounts, audit, count);
     }
 
     /** Returns how many transfers were charged each fee, as a map from the fee in cents to the number of transfers. */

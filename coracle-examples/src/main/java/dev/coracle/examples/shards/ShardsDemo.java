@@ -6,11 +6,11 @@ import dev.coracle.Member;
 import dev.coracle.PlacementStatus;
 import dev.coracle.RaftException;
 import dev.coracle.Shards;
-import dev.coracle.examples.Folders;
 import dev.coracle.examples.HostProcesses;
-import dev.coracle.examples.shards.MapShard.Get;
-import dev.coracle.examples.shards.MapShard.Put;
-import dev.coracle.examples.shards.MapShard.Request;
+import dev.coracle.examples.WorkingDirectories;
+import dev.coracle.examples.shards.MapShardStateMachine.Get;
+import dev.coracle.examples.shards.MapShardStateMachine.Put;
+import dev.coracle.examples.shards.MapShardStateMachine.Request;
 import dev.coracle.server.Signals;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -65,7 +65,7 @@ public final class ShardsDemo implements Callable<Integer> {
         Signals.onStop(Thread.currentThread()::interrupt);
         Path folder = Files.createTempDirectory("coracle-shards-");
         int status = CommandLine.ExitCode.SOFTWARE;
-        try (HostProcesses hosts = new HostProcesses(folder, MapHost.class);
+        try (HostProcesses hosts = new HostProcesses(folder, ShardedMapServer.class);
                 HostClient client = HostClient.builder()
                         .addresses(hosts.addresses())
                         .requestTimeout(TIMEOUT)
@@ -81,19 +81,19 @@ public final class ShardsDemo implements Callable<Integer> {
         if (status == CommandLine.ExitCode.SOFTWARE) {
             print("Data and logs are kept in %s", folder);
         } else {
-            Folders.delete(folder);
+            WorkingDirectories.delete(folder);
         }
         return status;
     }
 
     private boolean run(HostProcesses hosts, HostClient client)
             throws IOException, InterruptedException, ExecutionException {
-        print("Starting three hosts with %d shards", MapHost.SHARDS);
+        print("Starting three hosts with %d shards", ShardedMapServer.SHARDS);
         for (String address : hosts.addresses()) {
             hosts.start(address);
         }
         awaitLeaders(client, 3);
-        Shards<Request, String> map = client.shards(MapHost.MAP, MapShard.TYPE);
+        Shards<Request, String> map = client.shards(ShardedMapServer.MAP, MapShardStateMachine.TYPE);
         Member victim = client.members().get().get(0);
 
         print("Writing %,d keys, and killing host %d (SIGKILL) in the middle", KEYS, victim.id());
@@ -152,7 +152,7 @@ public final class ShardsDemo implements Callable<Integer> {
                     .collect(Collectors.groupingBy(GroupStatus::leader, TreeMap::new, Collectors.counting()));
             if (led.size() == hosts
                     && !led.containsKey(0L)
-                    && led.values().stream().allMatch(count -> count >= MapHost.SHARDS / 3)) {
+                    && led.values().stream().allMatch(count -> count >= ShardedMapServer.SHARDS / 3)) {
                 led.forEach((host, count) -> print("  host %d leads %d shards", host, count));
                 return;
             }

@@ -12,7 +12,7 @@ import dev.coracle.entities.EntityType;
 import dev.coracle.entities.Page;
 import dev.coracle.entities.Refusal;
 import dev.coracle.entities.Table;
-import dev.coracle.examples.demo.Web.Answer;
+import dev.coracle.examples.demo.MemstoreHttpClient.Answer;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;

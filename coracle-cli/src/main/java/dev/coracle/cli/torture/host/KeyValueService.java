@@ -1,7 +1,7 @@
 package dev.coracle.cli.torture.host;
 
 import dev.coracle.PlacementStatus;
-import dev.coracle.examples.demo.Web.Answer;
+import dev.coracle.examples.demo.MemstoreHttpClient.Answer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

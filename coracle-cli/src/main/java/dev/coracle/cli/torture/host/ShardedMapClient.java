@@ -5,7 +5,7 @@ import dev.coracle.GroupType;
 import dev.coracle.HostClient;
 import dev.coracle.RaftException;
 import dev.coracle.Shards;
-import dev.coracle.examples.demo.Web.Answer;
+import dev.coracle.examples.demo.MemstoreHttpClient.Answer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;

@@ -5,7 +5,7 @@ import dev.coracle.GroupType;
 import dev.coracle.PlacementStatus;
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
-import dev.coracle.examples.demo.Web.Answer;
+import dev.coracle.examples.demo.MemstoreHttpClient.Answer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

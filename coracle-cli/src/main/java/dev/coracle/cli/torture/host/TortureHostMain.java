@@ -12,7 +12,7 @@ import dev.coracle.RaftStatus;
 import dev.coracle.StartException;
 import dev.coracle.entities.Entities;
 import dev.coracle.examples.bank.BankHost;
-import dev.coracle.examples.demo.Web.Answer;
+import dev.coracle.examples.demo.MemstoreHttpClient.Answer;
 import dev.coracle.examples.ledger.LedgerHost;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.transport.HostPort;

@@ -15,7 +15,7 @@ import java.util.OptionalLong;
  * An HTTP client for the members' web APIs. An unresponsive member yields empty values instead of exceptions, since the
  * demo kills processes. Only reads are ever retried.
  */
-public final class Web {
+public final class MemstoreHttpClient {
     /**
      * An HTTP timeout that is slightly longer than the time after which a member fails a request itself, so that the
      * client receives the member's error.
@@ -34,7 +34,7 @@ public final class Web {
      *
      * @param timeout how long to wait for a response
      */
-    public Web(Duration timeout) {
+    public MemstoreHttpClient(Duration timeout) {
         this.timeout = timeout;
     }
 

@@ -11,11 +11,11 @@ import java.util.Arrays;
 import java.util.List;
 
 /** The main class of a host process in the sharded map demo. Each of the map's shards has replicas on three hosts. */
-public final class MapHost {
+public final class ShardedMapServer {
     static final String MAP = "map";
     static final int SHARDS = 16;
 
-    private MapHost() {}
+    private ShardedMapServer() {}
 
     /**
      * Runs a host until the standard input ends.
@@ -27,7 +27,7 @@ public final class MapHost {
         RaftHostBuilder builder = RaftHost.builder()
                 .dataDirectory(Path.of(arguments[0]))
                 .raftAddress(arguments[1])
-                .shards(MAP, MapShard.TYPE.replicas(3), SHARDS);
+                .shards(MAP, MapShardStateMachine.TYPE.replicas(3), SHARDS);
         RaftHost host = (List.of(founders).contains(arguments[1]) ? builder.founders(founders) : builder.join(founders))
                 .start();
         try (host) {

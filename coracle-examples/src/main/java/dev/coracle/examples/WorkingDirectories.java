@@ -9,8 +9,8 @@ import java.nio.file.attribute.BasicFileAttributes;
 import org.jspecify.annotations.Nullable;
 
 /** Helpers for the working directories of the example programs. */
-public final class Folders {
-    private Folders() {}
+public final class WorkingDirectories {
+    private WorkingDirectories() {}
 
     /** Deletes a directory recursively. Symbolic links are deleted, not followed. */
     public static void delete(Path folder) throws IOException {

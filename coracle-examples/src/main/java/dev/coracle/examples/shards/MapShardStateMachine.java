@@ -12,7 +12,7 @@ import java.util.TreeMap;
  * The state machine of one shard of the map. It is an ordinary state machine, which needs no knowledge of the other
  * shards.
  */
-final class MapShard implements QueryableStateMachine<MapShard.Request, String> {
+final class MapShardStateMachine implements QueryableStateMachine<MapShardStateMachine.Request, String> {
     sealed interface Request {}
 
     /**
@@ -27,8 +27,8 @@ final class MapShard implements QueryableStateMachine<MapShard.Request, String> 
 
     private static final Codec<State> STATE = Codec.records(State.class);
 
-    static final GroupType<Request, String, MapShard> TYPE = GroupType.of(
-                    "map", groupName -> new MapShard(), Codec.records(Request.class), Codec.utf8())
+    static final GroupType<Request, String, MapShardStateMachine> TYPE = GroupType.of(
+                    "map", groupName -> new MapShardStateMachine(), Codec.records(Request.class), Codec.utf8())
             .stateCodec(STATE);
 
     /** The shard's entries. They are sorted, so that replicas with equal states write equal snapshots. */

@@ -25,7 +25,7 @@ import java.util.concurrent.locks.LockSupport;
  * A workload of concurrent clients (payers) that send transfers and temporary holds on money until they are stopped.
  * After each request, a client also resends an earlier request, and checks that the response equals the original one.
  */
-public final class Payers {
+public final class TransferWorkload {
     /** The number of completed requests that each payer keeps for resending. */
     private static final int KEPT = 256;
 
@@ -41,11 +41,11 @@ public final class Payers {
     private volatile boolean stopped;
     private volatile Duration pause = Duration.ZERO;
 
-    Payers(Entities<Account> accounts, BalanceAuditor audit, int count) {
+    TransferWorkload(Entities<Account> accounts, BalanceAuditor audit, int count) {
         this.accounts = accounts;
         this.audit = audit;
         for (int i = 0; i < count; i++) {
-            threads.add(CompletableFuture.runAsync(this::run, Payers::startDaemon));
+            threads.add(CompletableFuture.runAsync(this::run, TransferWorkload::startDaemon));
         }
     }
 

@@ -6,11 +6,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Builds the command lines that start child JVMs of this program. */
-public final class ThisProgram {
+public final class ChildJvmCommandBuilder {
     /** JVM options for a small process that starts quickly alongside several others. */
     public static final List<String> SMALL = List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx256m");
 
-    private ThisProgram() {}
+    private ChildJvmCommandBuilder() {}
 
     /**
      * Returns the command that runs {@code mainClass} with this process's JVM and class path. Program arguments may be
