@@ -15,7 +15,7 @@ import dev.coracle.raft.MessageType;
  * <p>Local messages to the storage thread can be decoded, because they are part of etcd's schema. A receiver must drop
  * them if they come from another node; see {@link MessageType#isLocal}.
  */
-public final class EtcdCodec extends AbstractRaftProtobufFormat {
+public final class EtcdCodec extends RaftFormat {
     /** The stateless singleton instance of this codec. */
     public static final EtcdCodec INSTANCE = new EtcdCodec();
 

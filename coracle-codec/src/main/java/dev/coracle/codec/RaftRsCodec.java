@@ -11,7 +11,7 @@ import dev.coracle.raft.MessageType;
  *
  * <p>The format does not support the message types declared after {@link MessageType#PRE_VOTE_REPLY}.
  */
-public final class RaftRsCodec extends AbstractRaftProtobufFormat {
+public final class RaftRsCodec extends RaftFormat {
     /** The stateless singleton instance of this codec. */
     public static final RaftRsCodec INSTANCE = new RaftRsCodec();
 

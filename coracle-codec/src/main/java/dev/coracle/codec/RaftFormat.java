@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * The messages and field numbers that the etcd and raft-rs formats share. The formats differ in which fields they
  * write.
  */
-abstract class AbstractRaftProtobufFormat implements MessageCodec {
+abstract class RaftFormat implements MessageCodec {
     private static final EntryType[] ENTRY_TYPES = EntryType.values();
 
     private final Presence presence;
@@ -32,7 +32,7 @@ abstract class AbstractRaftProtobufFormat implements MessageCodec {
     private final Codec<Message> messages;
 
     /** Creates a format that supports the message types up to and including {@code lastType}. */
-    AbstractRaftProtobufFormat(String dialect, Presence presence, ConfChangeCodec confChanges, MessageType lastType) {
+    RaftFormat(String dialect, Presence presence, ConfChangeCodec confChanges, MessageType lastType) {
         this.presence = presence;
         this.confChanges = confChanges;
         this.hardStates = new HardStateCodec();
