@@ -1,4 +1,4 @@
-/** A replicated state machine: membership, forwarding, linearizable reads. */
+/** Replicated state machines on Raft, with membership changes, forwarding to the leader and linearizable reads. */
 module dev.coracle {
     requires transitive dev.coracle.node;
     requires transitive dev.coracle.codec;

@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Sends request-response calls to members over the network of a {@link World}. For Coracle's own modules; applications
- * do not need this interface.
+ * Sends request-response calls to members over the network of a runtime environment ({@link World}). For Coracle's own
+ * modules; applications do not need this interface.
  */
 public interface Caller extends AutoCloseable {
     /**
@@ -35,7 +35,8 @@ public interface Caller extends AutoCloseable {
      * Sends a command or query like {@link #call(long, String, int, byte[], Duration)}, but may delay it briefly to
      * batch it with other requests. The default implementation does not batch.
      *
-     * @param clusterId the ID of the cluster, or 0 to behave like {@link #call(String, int, byte[], Duration)}
+     * @param clusterId the ID of the cluster, or 0 to send the request unbatched to any cluster, like
+     *     {@link #call(String, int, byte[], Duration)}
      */
     default CompletableFuture<byte[]> callInBundle(
             long clusterId, String address, int kind, byte[] request, Duration timeout) {

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A client session, which applies each command exactly once by giving it a sequence number (section 6.3 of the Raft
  * thesis). A command is retried on the current leader until its timeout, even if the outcome of an earlier attempt is
- * unknown, and the caller receives the result of its single application. Open a session with {@link Raft#openSession},
- * or resume one on any member with {@link Raft#session}. This class is thread-safe.
+ * unknown, and the caller receives the result of the one attempt that was applied. Open a session with
+ * {@link Raft#openSession}, or resume one on any member with {@link Raft#session}. This class is thread-safe.
  *
  * <p>Up to 256 commands may be in flight concurrently, and they are applied in the order in which they reach the log.
  * To enforce an order, wait for each command's result before proposing the next.
@@ -65,8 +65,8 @@ public final class ClientSession<C, R extends @Nullable Object> implements Propo
     /**
      * Replicates a command and applies it exactly once, retrying until the timeout. If the timeout expires before the
      * outcome is known, the future fails with {@link RaftException.Certainty#UNKNOWN}. The command can then be retried
-     * under the same sequence number through {@link Raft#session}, as long as no command with a higher number has been
-     * proposed.
+     * by resuming the session at the same sequence number with {@link Raft#session}. This works only as long as no
+     * command with a higher number has been proposed.
      *
      * @param timeout the maximum time to wait, greater than 0
      * @return a future that completes with the state machine's result, or fails with a {@link RaftException}

@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  * Two methods can take longer: {@link #snapshot} may take up to an hour, and {@link #verify} has its own timeout.
  * Callbacks never run on network threads.
  *
- * <p>At most 1,024 requests for the member list, status, snapshots, verifications and backups may be in flight. Further
- * requests fail immediately.
+ * <p>At most 1,024 requests may be in flight at a time, counting member list, status, snapshot, verification and backup
+ * requests. Further requests fail immediately.
  */
 public final class ClusterClient implements AutoCloseable {
     private static final long MAX_PENDING_BYTES = 1 << 20;
@@ -230,8 +230,8 @@ public final class ClusterClient implements AutoCloseable {
 
     /**
      * Returns the kind of application that the cluster runs, as reported in the last response to {@link #members} or
-     * {@link #status}. The result is empty before the first response, or if the responding member's version is too old
-     * to report it. This method sends no request.
+     * {@link #status}. The result is empty before the first response, or if the responding member's Coracle version is
+     * too old to report it. This method sends no request.
      */
     public Optional<ClusterKind> kind() {
         return Optional.of(origin.cluster().kind())
@@ -250,9 +250,9 @@ public final class ClusterClient implements AutoCloseable {
     }
 
     /**
-     * Raises the minimum versions that every member must support: Coracle's data format version (format level), the
-     * application version, or both. <b>Afterward, members with older versions cannot start.</b> The request is safe to
-     * retry.
+     * Sets a new minimum for the versions that may run in the cluster. The minimum can apply to Coracle's data format
+     * version (format level), to the application version, or to both. <b>Afterward, members with older versions cannot
+     * start.</b> The request is safe to retry.
      *
      * @param level the format level to require, or 0 to leave it unchanged
      * @param applicationVersion the application version to require, or 0 to leave it unchanged
@@ -266,8 +266,8 @@ public final class ClusterClient implements AutoCloseable {
     }
 
     /**
-     * Returns the administrative operations for the cluster's pending events and timers. For a group that runs on
-     * hosts, use {@link HostClient#effects} instead.
+     * Returns the administrative operations for the cluster's pending events and timers. For a Raft group on a
+     * {@code RaftHost}, use {@link HostClient#effects} instead.
      */
     public EffectsControl effects() {
         return OutboxAdminClient.of(requests, null);

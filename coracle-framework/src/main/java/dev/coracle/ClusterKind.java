@@ -4,8 +4,9 @@ import dev.coracle.internal.base.ApplicationKindCompatibility;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies what a cluster runs: the store, or an application, optionally with a name. Members reject joining members,
- * clients and data directories of a different kind, so that a wrong port or path cannot cause damage.
+ * Identifies what a cluster runs: either Coracle's key-value store or an application, which may have a name. A member
+ * rejects any client, data directory or joining member of a different kind, so that a wrong port or path cannot cause
+ * damage.
  *
  * <pre>{@code
  * Raft.builder(new Orders(), commands, results).kind(ClusterKind.application("orders"))
@@ -18,7 +19,10 @@ public final class ClusterKind {
     /** The kind of a cluster that runs an unnamed application. This is the default. */
     public static final ClusterKind APPLICATION = new ClusterKind(ApplicationKindCompatibility.APPLICATION);
 
-    /** The kind of a cluster that runs the store from {@code coracle-store}. The store sets this kind automatically. */
+    /**
+     * The kind of a cluster that runs the key-value store from {@code coracle-store}. The store sets this kind
+     * automatically.
+     */
     public static final ClusterKind STORE = new ClusterKind(ApplicationKindCompatibility.STORE);
 
     private final String text;

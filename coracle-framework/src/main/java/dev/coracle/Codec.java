@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * Serializes values to bytes and deserializes them again. Implementations must be thread-safe.
  *
  * <p>The bytes are stored in logs and snapshots, so later versions of a codec must be able to read what earlier
- * versions wrote. Client sessions store encoded results as replicated state, so for a given result, a codec must either
- * produce the same number of bytes on every member or throw on every member.
+ * versions wrote. Client sessions store encoded results as replicated state. Encoding a given result must therefore
+ * produce the same number of bytes on every member, or else throw on every member.
  *
  * @param <T> the type of the values
  */
@@ -40,11 +40,12 @@ public interface Codec<T extends @Nullable Object> {
     T decode(byte[] bytes);
 
     /**
-     * A marker interface for a codec that does not support {@code null}.
+     * Marks a codec that handles only non-null values. A {@link RaftClient} with such a result codec handles null
+     * results on the codec's behalf.
      *
-     * <p>Members may encode their results with {@link #nullable}, which puts a prefix byte before each non-null value.
-     * If a {@link RaftClient}'s result codec implements this interface, the client removes that prefix before it calls
-     * the codec. Any other codec receives the bytes unchanged, because it may handle the prefix itself.
+     * <p>This matters if the cluster's members have wrapped their result codec in {@link #nullable}, which changes the
+     * encoding. The client then wraps a {@code Plain} codec in the same way, so that both sides match. The client never
+     * wraps an unmarked codec, because that codec may already read the nullable encoding.
      *
      * @param <T> the type of the values
      */
@@ -60,7 +61,7 @@ public interface Codec<T extends @Nullable Object> {
     interface Leveled<T> extends Codec<T> {
         /**
          * Returns the minimum {@linkplain MemberReport#formatLevel format level} (data format version) that a member
-         * needs to apply the command, or 0 if the command needs no level above 4. This method must be fast.
+         * needs to apply the command, or 0 if that level is 4 or lower. This method must be fast.
          */
         int levelOf(T command);
     }
@@ -78,8 +79,8 @@ public interface Codec<T extends @Nullable Object> {
     }
 
     /**
-     * A codec that can describe its schema, which is also called its shape. Given the writer's schema, an older reader
-     * can skip unknown fields anywhere in a result.
+     * A codec that can describe the schema of its values. This API calls a schema a shape. Given the writer's schema,
+     * an older reader can skip unknown fields anywhere in a result.
      *
      * @param <T> the type of the values
      */
@@ -280,9 +281,9 @@ public interface Codec<T extends @Nullable Object> {
      * </ul>
      *
      * <p>A later version must not rename or remove a permitted subtype or enum constant, and must not remove, reorder
-     * or insert fields. Old and new members can run together until a value that uses something new is proposed. An
-     * older member that receives such a value stops and asks to be upgraded, because it must not skip a command that
-     * others apply. Callers, by contrast, ignore unknown trailing fields of a result.
+     * or insert fields. Old and new members can run together until someone proposes a value that uses a new field,
+     * subtype or constant. An older member that receives such a value stops and asks to be upgraded, because it must
+     * not skip a command that others apply. Callers, by contrast, ignore unknown trailing fields of a result.
      *
      * <p><b>Schema check.</b> A member stores the schema of its commands, results, topics and
      * {@link RaftBuilder#stateCodec state} in its data directory, even if the codec is wrapped in {@link #nullable} or
@@ -317,8 +318,8 @@ public interface Codec<T extends @Nullable Object> {
     }
 
     /**
-     * Returns a codec that reads and writes the values of a {@link Shaped#shape schema} without their classes. For
-     * Coracle's own modules; applications do not need this method.
+     * Returns a codec that reads and writes values using only their {@link Shaped#shape schema}, without needing their
+     * Java classes. For Coracle's own modules; applications do not need this method.
      *
      * <p>A record is represented as a {@code List} of its fields, and a collection, array or optional as a {@code List}
      * of its elements. A map is a {@code List} of alternating keys and values. An enum constant is its name. A value of

@@ -13,8 +13,8 @@ public enum Consistency {
      * A read on a follower still needs a round trip to the leader.
      *
      * <p>Without a valid lease, the read behaves like {@link #LINEARIZABLE} and starts a new lease. This happens on the
-     * first read, after a pause in lease reads, after a membership change, and after an attempted leadership transfer.
-     * While leases are in use, a crashed leader is replaced only after a full election timeout.
+     * first read, after a period without lease reads, after a membership change, and after an attempted leadership
+     * transfer. While leases are in use, a crashed leader is replaced only after a full election timeout.
      *
      * <p>Lease reads are safe only if all members have the same tick settings, no member's clock runs more than a third
      * faster than another's, and no machine is paused while its monotonic clock stands still. Such a pause can occur

@@ -37,9 +37,9 @@ public final class DeletionReport {
     }
 
     /**
-     * Returns the deleted groups for which {@link #dropped} may be incomplete, as a map from group name to reason.
-     * There are two possible reasons: the group did not respond, or rejected messages were still being returned to the
-     * group when it was deleted.
+     * Returns the deleted groups that may have lost more events, messages or timers than {@link #dropped} lists. Each
+     * group's name is mapped to the reason for the doubt. There are two possible reasons: the group did not respond, or
+     * it was deleted while other groups were still returning messages that they had rejected.
      */
     public Map<String, String> problems() {
         return problems;

@@ -57,8 +57,8 @@ public interface DiskStateMachine<C, R extends @Nullable Object> extends StateMa
      * directory. All other files are copied.
      *
      * <p>Writing to a shared file corrupts the checkpoint, and the member stops when it detects the corruption. The
-     * member does not verify shared files at startup, so the storage engine must verify the data that it reads from
-     * them.
+     * member does not check shared files for corruption at startup, so the storage engine must check the data that it
+     * reads from them.
      *
      * @param file the file's path relative to the checkpoint directory, with {@code /} as the separator
      */
@@ -85,8 +85,9 @@ public interface DiskStateMachine<C, R extends @Nullable Object> extends StateMa
     }
 
     /**
-     * Captures the state in the format of the application's earlier in-memory state machine. Implement this method only
-     * to migrate such an application to disk. The default throws {@link NotImplementedException}.
+     * Captures the state as a stream-based snapshot rather than as a checkpoint. Implement this method only when
+     * migrating from an in-memory state machine, and use that state machine's snapshot format. The default throws
+     * {@link NotImplementedException}.
      */
     @Override
     default PinnedState snapshot() {
@@ -94,8 +95,8 @@ public interface DiskStateMachine<C, R extends @Nullable Object> extends StateMa
     }
 
     /**
-     * Loads a snapshot of the application's earlier in-memory state machine into this open, empty state machine.
-     * Implement this method only to migrate such an application to disk. The default throws
+     * Loads a stream-based snapshot into this state machine, which is open and empty. Implement this method only when
+     * migrating from an in-memory state machine, in order to read that state machine's snapshots. The default throws
      * {@link NotImplementedException}.
      */
     @Override

@@ -42,7 +42,7 @@ public final class EntryInfo {
         return new EntryInfo(index, time == null ? NO_TIME : time.toEpochMilli(), 0, 0, null);
     }
 
-    /** Returns a copy of this entry with the given {@link #requiredLevel}. */
+    /** Returns a copy of this entry with the given minimum data format version ({@link #requiredLevel}). */
     public EntryInfo withRequiredLevel(int level) {
         return level == requiredLevel
                 ? this
@@ -56,7 +56,10 @@ public final class EntryInfo {
                 : new EntryInfo(index, timeMillis, requiredLevel, version, effects);
     }
 
-    /** Returns a copy of this entry that carries the given {@link #effects}. */
+    /**
+     * Returns a copy of this entry with the given {@link #effects} object, through which the entry's command emits
+     * events, sends messages and schedules timers.
+     */
     public EntryInfo withEffects(Effects<?> value) {
         return new EntryInfo(index, timeMillis, requiredLevel, requiredApplicationVersion, value);
     }

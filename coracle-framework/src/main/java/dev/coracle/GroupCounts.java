@@ -3,8 +3,9 @@ package dev.coracle;
 import java.util.List;
 
 /**
- * Counts of a host's replicas by condition, as part of the host's {@link MemberReport}. Later versions may add record
- * components, so use the accessors rather than the constructor or record patterns.
+ * The numbers of Raft groups on one host that are in each condition, such as leaderless or stopped. These counts are
+ * part of the host's {@link MemberReport}. Later versions may add record components, so use the accessors rather than
+ * the constructor or record patterns.
  *
  * @param groups the number of groups in the cluster, as far as the host knows
  * @param leading the number of groups that the host leads
@@ -12,12 +13,13 @@ import java.util.List;
  *     the disk is full
  * @param leaderless the number of the host's replicas that are starting or have no known leader
  * @param stopped the number of the host's replicas that have stopped
- * @param behind the number of the host's replicas that know a leader, but are not ready or not voters yet
+ * @param behind the number of the host's replicas that know a leader, but are not yet ready to serve requests or have
+ *     not yet become voters
  */
 public record GroupCounts(int groups, int leading, int stalled, int leaderless, int stopped, int behind) {
     /**
-     * The placeholder for a standalone member, an unresponsive host, or a host whose version is too old to report
-     * counts.
+     * The value that a report contains if no counts are available. This is the case for a standalone member, an
+     * unresponsive host, and a host whose Coracle version does not report counts.
      */
     public static final GroupCounts UNKNOWN = new GroupCounts(-1, 0, 0, 0, 0, 0);
 
@@ -27,8 +29,11 @@ public record GroupCounts(int groups, int leading, int stalled, int leaderless, 
     }
 
     /**
-     * Returns the number of groups that cannot serve requests because they have no leader or their leader is stalled.
-     * If any host responded without replica counts, only the groups with a stalled leader are counted.
+     * Returns the number of Raft groups in the cluster that cannot serve requests. A group is counted if it has no
+     * leader, or if its leader is stalled by a hung state machine or by a hung or full disk.
+     *
+     * <p>Hosts that run an older Coracle version do not report how many groups they lead. If such a host has responded,
+     * the number of leaderless groups is unknown, so the result includes only the stalled groups.
      *
      * @param reports the reports of all hosts
      */
@@ -46,9 +51,8 @@ public record GroupCounts(int groups, int leading, int stalled, int leaderless, 
             stalled += counts.stalled;
             withoutLeader += counts.leaderless + counts.stopped;
         }
-        // The hosts report at different times, so during a leadership transfer no host may report leading a healthy
-        // group. To avoid counting that group, never count more leaderless groups than there are replicas that know no
-        // leader.
+        // Cap the number of leaderless groups at the number of leaderless or stopped replicas. The hosts report at
+        // different times, so a healthy group may appear to have no leader while its leadership is being transferred.
         return stalled + (complete ? Math.min(withoutLeader, Math.max(0, groups - led)) : 0);
     }
 }

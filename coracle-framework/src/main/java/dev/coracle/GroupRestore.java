@@ -33,10 +33,7 @@ public final class GroupRestore {
     /** The backup to read, or null when restoring an {@linkplain #empty empty} group. */
     private final @Nullable InputStream backup;
 
-    /**
-     * The name of the group's type if the backup contains a single group, or null if it is a backup of a whole cluster
-     * of hosts.
-     */
+    /** When restoring a single-group backup, the name of the group's type. Null when restoring a multi-group backup. */
     private final @Nullable String type;
 
     /** The names of the groups to restore, or an empty set to restore all groups. */
@@ -149,7 +146,8 @@ public final class GroupRestore {
     }
 
     /**
-     * Returns a request with the given policy for choosing the next revision number of each restored key-value store.
+     * Returns a request with the given policy for a restored key-value store's revision numbers. The store must skip
+     * ahead, so that it does not reuse numbers that it issued after the backup.
      */
     public GroupRestore revisions(StoreRevisions value) {
         return new GroupRestore(
@@ -157,9 +155,9 @@ public final class GroupRestore {
     }
 
     /**
-     * Returns a request that tells the listener the last event that each restored group had emitted before the backup.
-     * Only groups that use events, messages or timers are reported. The listener is called on the thread that runs the
-     * restore, after the groups have been restored.
+     * Returns a copy of this request with a listener. For each restored group, the listener receives the position of
+     * the last event that the group emitted before the backup. Only groups that use events, messages or timers are
+     * reported. The listener is called on the thread that runs the restore, after the groups have been restored.
      */
     public GroupRestore onLastEvent(Consumer<LastEvent> listener) {
         return new GroupRestore(backup, type, only, name, replaces, publishes, revisions, lastEvents.andThen(listener));

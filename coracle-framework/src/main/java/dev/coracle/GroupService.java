@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
  * example, the key-value store's service validates commands and proposes the expiry of leases. A new instance is
  * created each time the replica starts. For Coracle's own modules; applications do not need this interface.
  *
- * <p>Futures returned by such a replica, or by the host's client for its group, complete on
- * {@linkplain World.Threads#reserved reserved} threads rather than on the host's
- * {@link RaftHostBuilder#callbackExecutor}.
+ * <p>A group with a service does not use the host's {@link RaftHostBuilder#callbackExecutor}. The futures of its
+ * replica, and of the host's client for the group, complete on {@linkplain World.Threads#reserved separate threads}
+ * that application callbacks cannot delay.
  *
  * @param <C> the type of the commands
  * @param <R> the type of the results
@@ -21,7 +21,8 @@ public interface GroupService<C, R extends @Nullable Object, S extends StateMach
 
     /**
      * Validates a command before it is appended to the log, and throws {@link CommandRefusedException} to reject it.
-     * This check runs after the group type's {@link GroupType#commandCheck}, under the same rules.
+     * This check runs after the group type's {@link GroupType#commandCheck} and, like that check, must be stateless and
+     * thread-safe.
      */
     default void check(C command) {}
 

@@ -19,13 +19,14 @@ import java.util.Optional;
  * @param toleratedFailures on the leader, the number of additional voters that can fail before commits stop; otherwise
  *     -1
  * @param problem why the replica is not running, and how to fix that
- * @param warnings the running replica's {@link RaftStatus#warnings}; empty if the host's version is too old to report
- *     them
+ * @param warnings the running replica's {@link RaftStatus#warnings}; empty if the host's Coracle version is too old to
+ *     report them
  * @param unreadyReason why the running replica is not {@linkplain RaftStatus#isReady ready}; empty if it is ready, or
- *     if the host's version is too old to report it
- * @param timers the number of the running replica's pending timers; 0 if the host's version is too old to report it
- * @param keys the number of idempotency keys that the running replica stores; 0 if the host's version is too old to
+ *     if the host's Coracle version is too old to report it
+ * @param timers the number of the running replica's pending timers; 0 if the host's Coracle version is too old to
  *     report it
+ * @param keys the number of idempotency keys that the running replica stores; 0 if the host's Coracle version is too
+ *     old to report it
  */
 public record GroupStatus(
         String name,
@@ -46,8 +47,8 @@ public record GroupStatus(
     /** The lifecycle state of a replica on a host. */
     public enum State {
         /**
-         * The replica is waiting for its group to be created, for its host to be added to the group, or for other
-         * replicas on the host to start first.
+         * The replica has not started yet. It is waiting for one of three things: the creation of its group, the
+         * addition of its host to the group, or the start of other replicas on the host.
          */
         STARTING,
         /** The replica is running and participating in its group. */
@@ -96,7 +97,8 @@ public record GroupStatus(
     }
 
     /**
-     * Creates a status without warnings or an unready reason, in which the counts of timers and idempotency keys are 0.
+     * Creates a status in which the warnings and the reason for not being ready are empty, and the counts of timers and
+     * idempotency keys are 0.
      */
     public GroupStatus(
             String name,

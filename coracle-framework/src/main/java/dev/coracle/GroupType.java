@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
  *         GroupType.of("counter", group -> new Counter(), Codec.int64(), Codec.int64()).snapshotEntries(10_000);
  * }</pre>
  *
- * <p>An existing group can change neither its type name nor whether its state machine is a {@link DiskStateMachine}. To
- * migrate a group to disk, {@linkplain HostClient#restore restore} its backup into a new cluster that declares the
- * group with a disk state machine.
+ * <p>An existing group cannot change its type name, and cannot switch between an in-memory state machine and a
+ * {@link DiskStateMachine}. To migrate a group to disk, {@linkplain HostClient#restore restore} its backup into a new
+ * cluster that declares the group with a disk state machine.
  *
  * @param <C> the type of the commands
  * @param <R> the type of the results
@@ -48,8 +48,8 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
      * @param name the type's name, which must be the same on all hosts and clients: 1 to 100 ASCII letters, digits,
      *     dots, hyphens and underscores, beginning with a letter or digit
      * @param machines creates an empty state machine for the given group name, each time a replica starts. To detect
-     *     errors early, a starting host also calls this function once for each group or set of shards that it declares,
-     *     and fails to start if the function throws
+     *     errors early, a host also calls this function at startup, once for each declared group or set of shards. The
+     *     host fails to start if the function throws
      */
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupType<C, R, S> of(
             String name, Function<String, ? extends S> machines, Codec<C> commands, Codec<R> results) {
@@ -59,8 +59,8 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
 
     /**
      * Creates a group type like {@link #of}, but each replica runs a {@link GroupService}: a state machine together
-     * with its background work, such as the expiry of the store's leases. Each replica applies commands on a dedicated
-     * thread; see {@link #ownApplier}. For Coracle's own modules; applications do not need this method.
+     * with its background work, such as the expiry of the key-value store's leases. Each replica applies commands on a
+     * dedicated thread; see {@link #ownApplier}. For Coracle's own modules; applications do not need this method.
      *
      * @param services creates a service in the host's runtime environment, each time a replica starts
      */
@@ -107,8 +107,8 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
     }
 
     /**
-     * Returns an address for sending messages to the named group or set of shards of this type. The address keeps this
-     * type's current {@link #commandVersion} function, so configure that function before calling this method.
+     * Returns an address for sending messages to the named group or set of shards of this type. The address captures
+     * this type's current {@link #commandVersion} function, so configure that function before calling this method.
      */
     public Recipient<C> recipient(String name) {
         return new Recipient<>(name, name(), type.template().commands, type.template().commandVersion, -1);
@@ -151,25 +151,26 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
     }
 
     /**
-     * Returns a copy of this type with a function that returns the minimum {@link RaftHostBuilder#applicationVersion}
-     * needed to apply a command, as described for {@link RaftBuilder#commandVersion}.
+     * Returns a copy of this type that knows which application version each command needs. The given function maps a
+     * command to the lowest {@link RaftHostBuilder#applicationVersion} that can apply it; see
+     * {@link RaftBuilder#commandVersion}.
      */
     public GroupType<C, R, S> commandVersion(ToIntFunction<? super C> value) {
         return with(builder -> builder.commandVersion(value));
     }
 
     /**
-     * Returns a copy of this type with a function that returns the minimum Coracle data format version (format level)
-     * needed to apply a command, as described for {@link RaftBuilder#commandLevel}. For Coracle's own modules;
-     * applications do not need this method.
+     * Returns a copy of this type that knows which version of Coracle's data format (format level) each command needs.
+     * The given function maps a command to the lowest level that can apply it; see {@link RaftBuilder#commandLevel}.
+     * For Coracle's own modules; applications do not need this method.
      */
     public GroupType<C, R, S> commandLevel(ToIntFunction<? super C> value) {
         return with(builder -> builder.commandLevel(value));
     }
 
     /**
-     * Returns a copy of this type whose state machine may use effects (events, messages and timers) only once all hosts
-     * run at least the given {@link RaftHostBuilder#applicationVersion}, as described for
+     * Returns a copy of this type that enables events, messages and timers (effects) from the given
+     * {@link RaftHostBuilder#applicationVersion} on. They stay disabled until all hosts run at least that version; see
      * {@link RaftBuilder#effectsSince}.
      */
     public GroupType<C, R, S> effectsSince(int value) {
@@ -181,17 +182,18 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
      * messages, and timers), as described for {@link RaftBuilder#maxEffectBytes}.
      *
      * <p>By default, all groups on a host share three memory budgets: one for events and messages, one for timers, and
-     * one for idempotency keys. Each budget is a quarter of the heap. A single group may use a quarter of the part of a
-     * budget that the other groups are not using.
+     * one for idempotency keys. Each budget is a quarter of the heap. A single group may use up to a quarter of what
+     * the other groups have left free in each budget.
      */
     public GroupType<C, R, S> maxEffectBytes(long value) {
         return with(builder -> builder.maxEffectBytes(value));
     }
 
     /**
-     * Returns a copy of this type with a predicate that identifies commands that never emit events, send messages or
-     * schedule timers. A group accepts such commands even when its pending events, messages and timers have reached
-     * their memory limit. This also applies to commands that arrive as messages from other groups.
+     * Returns a copy of this type that knows which commands have no side effects. The given predicate must match only
+     * commands that never emit events, send messages or schedule timers. A group accepts such commands even when its
+     * pending events, messages and timers have reached their memory limit. This also applies to commands that arrive as
+     * messages from other groups.
      *
      * @see RaftBuilder#addsNoEffects
      */
@@ -208,8 +210,8 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
     }
 
     /**
-     * Returns a copy of this type with an observer for requests to its groups. The observer replaces the
-     * {@link RaftHostBuilder#requestObserver} of the host or client for these groups.
+     * Returns a copy of this type with an observer for requests to its groups. For these groups, hosts and clients use
+     * this observer instead of their own {@link RaftHostBuilder#requestObserver}.
      */
     public GroupType<C, R, S> requestObserver(RequestObserver value) {
         return with(builder -> builder.requestObserver(value));
@@ -252,8 +254,8 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
     }
 
     /**
-     * Returns a copy of this type that retains the given number of log entries before a snapshot, for replicas that lag
-     * behind.
+     * Returns a copy of this type that retains the given number of log entries that a snapshot already covers, so that
+     * lagging replicas can catch up without a snapshot transfer.
      *
      * @see RaftBuilder#catchUpEntries
      */
@@ -290,8 +292,8 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
     }
 
     /**
-     * Returns a copy of this type that allows a host to start despite an incompatible schema change in
-     * {@link Codec#records}. No data is converted.
+     * Returns a copy of this type that allows a host to start although the types serialized by {@link Codec#records}
+     * have changed incompatibly. The argument is the schema ID from the error message. No data is converted.
      *
      * @see RaftBuilder#acceptCodecShape
      */

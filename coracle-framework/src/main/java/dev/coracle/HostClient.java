@@ -54,8 +54,8 @@ import org.slf4j.LoggerFactory;
  * }
  * }</pre>
  *
- * <p>Once the client has reached a cluster, it never switches to a different one. A group that is overloaded or
- * blocked, or whose codec blocks, does not delay requests to other groups. If the hosts use
+ * <p>Once the client has reached a cluster, it never switches to a different one. Requests to one group are not delayed
+ * if another group is overloaded or hangs, or if another group's codec blocks. If the hosts use
  * {@link RaftHostBuilder#certificateRoles}, all methods except {@link #client}, {@link #shards} and {@link #members}
  * require an administrator's certificate.
  */
@@ -158,7 +158,7 @@ public final class HostClient implements AutoCloseable {
 
         /**
          * Sets the maximum total size, in bytes, of in-flight requests to all groups. The default is 64 MiB. A single
-         * group may use a quarter of the capacity that the other groups are not using.
+         * group may use up to a quarter of what the other groups have left free.
          *
          * <p>The effective limit is never less than 16 times the largest {@link GroupType#maxEntryBytes} of the groups
          * in use.
@@ -229,8 +229,8 @@ public final class HostClient implements AutoCloseable {
     }
 
     /**
-     * Returns a client for one group or shard. This method sends no request; if no group with this name, type and kind
-     * exists, the first request fails as {@code REFUSED}. The returned client is closed together with this client, so
+     * Returns a client for one group or shard. This method sends no request; if no group matches the given name and
+     * type, the first request fails as {@code REFUSED}. The returned client is closed together with this client, so
      * closing it directly has no effect. Its {@link RaftClient#members} are the hosts of the group's replicas.
      *
      * <p>Once the client has found its group, it stays bound to that group. If the group is deleted and created again,
@@ -248,7 +248,7 @@ public final class HostClient implements AutoCloseable {
      * {@link Builder#requestTimeout} while it asks a host for the number of shards.
      *
      * @throws IllegalArgumentException if the name is not a valid name for a set of shards
-     * @throws RaftException if no shards with this name, type and kind exist, or no host responds in time
+     * @throws RaftException if no set of shards matches the given name and type, or no host responds in time
      */
     @SuppressWarnings("unchecked") // The cast is safe, because the cached shards have the same group type.
     public <C, R extends @Nullable Object> Shards<C, R> shards(String name, GroupType<C, R, ?> type) {
@@ -337,7 +337,7 @@ public final class HostClient implements AutoCloseable {
     }
 
     /**
-     * Performs a dry run of {@link #recover}, without changing anything.
+     * Reports how {@link #recover} would rebuild a group that has lost its majority, without changing anything.
      *
      * @return a future that completes with what a recovery would do now, or fails with the reason why it would be
      *     refused
@@ -347,12 +347,12 @@ public final class HostClient implements AutoCloseable {
     }
 
     /**
-     * Rebuilds a group that has permanently lost its majority from its most up-to-date surviving replica.
+     * Rebuilds a group from its most up-to-date surviving replica, after the group has permanently lost its majority.
      * <b>Acknowledged commands may be lost.</b> Other groups keep serving, and the group's clients keep working.
      * Publishing of the group's events is suspended until {@link EffectsControl#releasePublishers} is called.
      *
-     * <p>Recovery is allowed only if so many replicas are damaged, or are on {@linkplain #removeLost removed} hosts,
-     * that the rest cannot form a majority.
+     * <p>Recovery is allowed only if the surviving replicas cannot form a majority. A replica counts as lost if it is
+     * damaged, or if its host has been {@linkplain #removeLost removed}.
      *
      * @return a future that completes with a description of the recovery, or fails with an {@link IOException} if
      *     recovery is not allowed
@@ -366,7 +366,8 @@ public final class HostClient implements AutoCloseable {
      * event that survived the recovery. <b>Acknowledged commands may be lost.</b>
      *
      * @param onLastEvent receives that event before the future completes. It is not called if the group uses no events,
-     *     messages or timers, or if the hosts run the older Coracle release 4d560711
+     *     messages or timers, or if the hosts run an older Coracle release that does not report the event (commit
+     *     4d560711)
      * @return a future that completes with a description of the recovery
      */
     public CompletableFuture<GroupRecovery> recover(String group, Consumer<LastEvent> onLastEvent) {
@@ -375,8 +376,8 @@ public final class HostClient implements AutoCloseable {
 
     /**
      * Atomically restores groups from a backup into this running cluster, and blocks until they are running. Each group
-     * starts with one replica, and its other replicas are added afterward. Sessions and terms are handled as described
-     * for {@link StoppedHost#restore}.
+     * starts with one replica, and its other replicas are added afterward. Client sessions and Raft terms are handled
+     * as described for {@link StoppedHost#restore}.
      *
      * @return the names of the restored groups
      * @throws IOException if reading fails, the backup is invalid, or the hosts refuse the restore
@@ -429,8 +430,8 @@ public final class HostClient implements AutoCloseable {
 
     /**
      * Starts moving a group's replica from one host to another. The group's type must set {@link GroupType#replicas}.
-     * Use {@link #placement} to see when the move has finished. Unless moves are {@linkplain #pauseMoves paused}, the
-     * hosts rebalance their replicas afterward.
+     * Use {@link #placement} to see when the move has finished. Unless moves are {@linkplain #pauseMoves paused},
+     * automatic rebalancing may move replicas again afterward.
      *
      * @return a future that completes when the move has started, or fails with an {@link IOException} that gives the
      *     reason
@@ -452,7 +453,7 @@ public final class HostClient implements AutoCloseable {
 
     /**
      * Pauses automatic rebalancing, so that the hosts neither start nor revert replica moves until {@link #resumeMoves}
-     * is called. Moves in progress continue, and groups still get their missing replicas.
+     * is called. Moves in progress continue, and groups with too few replicas still get new ones.
      *
      * @return a future that completes when rebalancing is paused, or fails with an {@link IOException} that gives the
      *     reason
@@ -475,8 +476,8 @@ public final class HostClient implements AutoCloseable {
      * replicas again if it is {@linkplain MemberChanges#promote promoted}. The request is refused if the other hosts do
      * not have enough capacity.
      *
-     * <p>Draining may take as long as {@link #remove}. If the request times out, the moves continue, and it is safe to
-     * retry.
+     * <p>The request has the same timeout as {@link #remove}. If the request times out, the moves continue, and it is
+     * safe to retry.
      *
      * @return a future that completes when all replicas have moved
      */
@@ -515,9 +516,9 @@ public final class HostClient implements AutoCloseable {
     }
 
     /**
-     * Raises the minimum versions that every host must support: Coracle's data format version (format level), the
-     * application version, or both. <b>Afterward, hosts with older versions cannot start.</b> The request is safe to
-     * retry.
+     * Sets a new minimum for the versions that may run in the cluster. The minimum can apply to Coracle's data format
+     * version (format level), to the application version, or to both. <b>Afterward, hosts with older versions cannot
+     * start.</b> The request is safe to retry.
      *
      * @param level the format level to require, or 0 to leave it unchanged
      * @param applicationVersion the application version to require, or 0 to leave it unchanged
@@ -550,9 +551,10 @@ public final class HostClient implements AutoCloseable {
     }
 
     /**
-     * {@linkplain EffectsControl#acceptGap Accepts} all message {@link #gaps}, so that delivery between the affected
-     * groups resumes. A gap is a disagreement between two groups, after a restore or recovery, about which messages
-     * have been delivered. If the returned report lists problems, call this method again.
+     * Resumes message delivery between all groups for which it has stopped because of a gap. Such {@link #gaps} arise
+     * when, after a restore or recovery, two groups disagree about which messages have been delivered.
+     * {@linkplain EffectsControl#acceptGap Accepting} a gap does not resend lost messages. If the returned report lists
+     * problems, call this method again.
      *
      * @return a future that completes with a report of the accepted gaps
      */
@@ -609,9 +611,9 @@ public final class HostClient implements AutoCloseable {
      * Writes a backup of the groups whose names match a predicate, including groups that are created during the backup.
      * The format is that of {@link RaftHost#backup}.
      *
-     * <p>If no majority of the hosts is available, the list of groups cannot be confirmed to be current. The backup is
-     * still written, and the first returned warning reports this. Further warnings name groups that are missing from
-     * the backup although they exchange messages with groups in it.
+     * <p>If no majority of the hosts is available, the list of groups may be outdated. The backup is still written, and
+     * the first returned warning reports this. Further warnings name groups that are missing from the backup although
+     * they exchange messages with groups in it.
      *
      * @return the warnings, or an empty list if a majority of the hosts is available
      * @throws IOException if writing fails or a group cannot be backed up

@@ -10,7 +10,7 @@ import java.util.function.Predicate;
  *
  * @param id the ID of the reporting host
  * @param hosts all hosts and their roles in the cluster, sorted by ID
- * @param groups the groups that the host declares or that the cluster has recorded, sorted by name
+ * @param groups the groups that exist in the cluster or are declared in this host's builder, sorted by name
  */
 public record HostStatus(long id, List<Member> hosts, List<GroupStatus> groups) {
     /** Creates a status with unmodifiable copies of the lists. */

@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Prints the log and metadata in a data directory, decoding commands with the application's codec. This class
- * implements {@code describe logs} and {@code describe metadata}, and can be used in any application's command line
- * tool.
+ * implements the commands {@code describe logs} and {@code describe metadata}, and can be used in any application's
+ * command line tool.
  *
  * <p>It reads Coracle data directories, bare write-ahead logs, and the directories of etcd and its raftexample. The
  * member may be running: the inspector only reads, takes no lock, and holds one entry in memory at a time.
@@ -112,9 +112,9 @@ public final class Inspector<C> {
     }
 
     /**
-     * Returns an inspector that uses {@code other} for the data directories of the given cluster kind. If a directory
-     * does not record its kind, each entry is decoded with this inspector's codec, or with the codec of {@code other}
-     * if that fails.
+     * Returns an inspector that can also read the data directories of another application. It delegates to
+     * {@code other} if a directory belongs to the given kind of cluster. If a directory does not record its kind, each
+     * entry is decoded with this inspector's codec, or with the codec of {@code other} if that fails.
      */
     public Inspector<C> or(ClusterKind kind, Inspector<?> other) {
         SortedMap<String, Inspector<?>> more = new TreeMap<>(others);
@@ -202,7 +202,8 @@ public final class Inspector<C> {
      * Returns the directory of each replica in a {@link RaftHost}'s data directory, keyed by group name. A replica's
      * directory contains its snapshots and older log entries, and may not exist yet. The host may be running.
      *
-     * @throws StorageException if the path is not a host's data directory, or its journal or root group cannot be read
+     * @throws StorageException if the path is not a host's data directory, or its shared log or its list of groups
+     *     cannot be read
      */
     public static Map<String, Path> groupDirectories(Path dataDirectory) throws StorageException {
         HostDirectoryReader host = HostDirectoryReader.read(new FileDisk(), dataDirectory);
@@ -217,8 +218,8 @@ public final class Inspector<C> {
                 }
             }
         } catch (IOException | RuntimeException e) {
-            // Report an unreadable snapshot only if the directory records its cluster kind. Otherwise, the snapshot may
-            // simply belong to another application.
+            // Report an unreadable snapshot only if the directory records which application wrote it. Otherwise, the
+            // snapshot may simply belong to another application.
             if (!found.kind().equals(ApplicationKindCompatibility.NONE)) {
                 notes.accept("the state in the newest snapshot cannot be read: " + e);
             }

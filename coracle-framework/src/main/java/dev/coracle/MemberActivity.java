@@ -19,8 +19,8 @@ import java.util.Map;
  * @param failedReads the number of failed reads through this member, excluding those whose query threw an exception
  * @param unreadyReason why the member is not {@linkplain RaftStatus#isReady ready}, or an empty string if it is ready
  * @param vitals health indicators that give early warning of problems
- * @param servesWithoutLeader true if this member is a host that has no contact with a leader of the cluster of hosts,
- *     but at least one of its Raft groups still serves requests
+ * @param servesWithoutLeader applies only to a {@code RaftHost}. True if at least one of the host's groups still serves
+ *     requests, although the host has no contact with the leader that manages the hosts
  */
 public record MemberActivity(
         long leaderCommit,
@@ -42,7 +42,10 @@ public record MemberActivity(
         failedCommands = Map.copyOf(failedCommands);
     }
 
-    /** Creates an instance in which {@code servesWithoutLeader} is false. */
+    /**
+     * Creates an instance for a member that serves requests only while it has a leader ({@code servesWithoutLeader} is
+     * false).
+     */
     public MemberActivity(
             long leaderCommit,
             int pendingProposals,

@@ -25,18 +25,18 @@ import java.util.List;
  * @param usableBytes the member's free disk space, or -1 if it is unknown
  * @param warnings problems that an operator should look at, one sentence each
  * @param unreadyReason why the member is not {@linkplain RaftStatus#isReady ready}; empty if it is ready, or if its
- *     version is too old to report it
- * @param vitals health indicators, or {@link Vitals#UNKNOWN} if the member's version is too old to report them
+ *     Coracle version is too old to report it
+ * @param vitals health indicators, or {@link Vitals#UNKNOWN} if the member's Coracle version is too old to report them
  * @param level a legacy version number, superseded by {@link #formatLevel}. It is 1 or 2 for the first two Coracle
  *     releases, and 0 if it is unknown. All later releases report 4 if the state machine is
  *     {@linkplain #onDisk on disk}, and 3 otherwise
  * @param applicationVersion the member's {@link RaftBuilder#applicationVersion}
- * @param transfers the snapshots that the member is sending; empty if its version is too old to report them
+ * @param transfers the snapshots that the member is sending; empty if its Coracle version is too old to report them
  * @param formatLevel the format version of the member's Coracle release, which determines the data that it can read: 1,
  *     2 and 3 for the first three releases, and 5 or more for later ones; 0 if it is unknown
- * @param heap the member's JVM heap, or {@link Heap#UNKNOWN} if its version is too old to report it
- * @param sessionBytes the size of the results that the member keeps in memory for client sessions; 0 if its version is
- *     too old to report it
+ * @param heap the member's JVM heap, or {@link Heap#UNKNOWN} if its Coracle version is too old to report it
+ * @param sessionBytes the size of the results that the member keeps in memory for client sessions; 0 if its Coracle
+ *     version is too old to report it
  * @param usage the size and limits of the state; empty if the state machine or the member does not report them
  * @param groups for a host, the counts of its replicas; otherwise {@link GroupCounts#UNKNOWN}. A host's term, leader
  *     and indexes refer to the root group, which stores the list of groups, and not to the application's groups
@@ -72,7 +72,7 @@ public record MemberReport(
         usage = List.copyOf(usage);
     }
 
-    /** Creates a report whose {@code groups} component is {@link GroupCounts#UNKNOWN}. */
+    /** Creates a report without the counts of a host's Raft groups, which are set to {@link GroupCounts#UNKNOWN}. */
     public MemberReport(
             Member member,
             String silence,
@@ -120,7 +120,7 @@ public record MemberReport(
                 GroupCounts.UNKNOWN);
     }
 
-    /** Creates a report with no state usage and unknown group counts. */
+    /** Creates a report without the state's size and limits, and without the counts of a host's Raft groups. */
     public MemberReport(
             Member member,
             String silence,
@@ -167,8 +167,8 @@ public record MemberReport(
     }
 
     /**
-     * Creates a report without heap, session, usage or group data. The report's {@link #formatLevel} is derived from
-     * the legacy version number {@code level}.
+     * Creates a report that omits the sizes of the heap, the client sessions and the state, and the counts of a host's
+     * Raft groups. The report's {@link #formatLevel} is derived from the legacy version number {@code level}.
      */
     public MemberReport(
             Member member,
@@ -211,7 +211,10 @@ public record MemberReport(
                 0);
     }
 
-    /** Creates a report with no snapshot transfers and no heap, session, usage or group data. */
+    /**
+     * Creates a report that omits snapshot transfers, the sizes of the heap, the client sessions and the state, and the
+     * counts of a host's Raft groups.
+     */
     public MemberReport(
             Member member,
             String silence,
@@ -306,8 +309,8 @@ public record MemberReport(
     }
 
     /**
-     * Returns true if the member is running, but its version is too old to {@linkplain #isAnswered respond} with a
-     * status report.
+     * Returns true if the member is running, but its Coracle version is too old to {@linkplain #isAnswered respond}
+     * with a status report.
      */
     public boolean isOld() {
         return level == CompatibilityVersion.FIRST_LEVEL;
@@ -319,8 +322,8 @@ public record MemberReport(
     }
 
     /**
-     * Returns a human-readable summary of the member's Coracle version, format level and application version, as far as
-     * they are known.
+     * Returns a human-readable summary of the member's Coracle version, data format version and application version, as
+     * far as they are known.
      */
     public String versionText() {
         if (level == 0) {

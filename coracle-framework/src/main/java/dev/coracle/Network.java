@@ -6,8 +6,8 @@ import dev.coracle.transport.grpc.CallHandler;
 import java.util.List;
 
 /**
- * A member's network endpoint in a {@link World}: a transport for Raft messages, plus request-response calls. For
- * Coracle's own modules; applications do not need this interface.
+ * A member's network endpoint in its runtime environment ({@link World}): a transport for Raft messages, plus
+ * request-response calls. For Coracle's own modules; applications do not need this interface.
  */
 public interface Network extends Caller {
     /** Returns the transport that carries Raft messages and snapshots. */
@@ -20,8 +20,8 @@ public interface Network extends Caller {
     void advertise(String address);
 
     /**
-     * Sets the IDs of this member's current and earlier process starts. The network sends these IDs to the other
-     * members, so that they can detect a member that runs on a copied data directory.
+     * Sets this member's start history, which has one random ID for each time that the member was started. The network
+     * sends these IDs to the other members, so that they can detect a member that runs on a copied data directory.
      *
      * @param starts a random ID for each start with this data directory, with the current start last
      */
@@ -39,8 +39,8 @@ public interface Network extends Caller {
      * <p>Closing the transport stops Raft messages and snapshot transfers. Closing the returned endpoint also stops
      * serving requests, after which the group may be attached again.
      *
-     * @param group the group's ID, which is the same on all hosts; 0 is the root group, which is attached when the host
-     *     binds its address
+     * @param group the group's ID, which is the same on all hosts; 0 is the internal root group, which stores the list
+     *     of groups and is attached when the host binds its address
      * @param memberId the local member's ID in the group, whose lower 32 bits must be this host's ID
      * @param clusterId the group's own cluster ID, by which incoming requests are routed to {@code callHandler}
      * @throws IllegalArgumentException if the group ID or cluster ID is in use, or the member belongs to another host
@@ -52,9 +52,9 @@ public interface Network extends Caller {
     }
 
     /**
-     * Sends the messages that all groups on this host have queued, as one frame per destination host. On a host,
-     * {@link Transport#flush} defers sending to this method, even for the root group. This method never blocks, and is
-     * cheap if nothing is queued.
+     * Sends the messages that all groups on this host have queued, as one batch per destination host. On a host, a
+     * group's {@link Transport#flush} does not send anything until this method is called. This method never blocks, and
+     * is cheap if nothing is queued.
      */
     default void flush() {}
 }

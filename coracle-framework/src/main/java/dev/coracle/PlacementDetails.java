@@ -5,9 +5,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Details of a {@link PlacementStatus}: host capacity, group sizes, the progress of replica moves, and zone risks. The
- * maps have no entries for hosts that are unresponsive, or whose version is too old to report. Only Coracle implements
- * this interface and its nested interfaces, and later versions may add methods.
+ * Details of a {@link PlacementStatus}: host capacity, group sizes, the progress of replica moves, and the availability
+ * zones whose failure would cause an outage. The maps have no entries for hosts that are unresponsive, or whose Coracle
+ * version is too old to report. Only Coracle implements this interface and its nested interfaces, and later versions
+ * may add methods.
  */
 public interface PlacementDetails {
     /** The heap and disk capacity of one host. */
@@ -45,7 +46,7 @@ public interface PlacementDetails {
          */
         long bytes();
 
-        /** Returns how long the reporting host has known about the move. */
+        /** Returns the age of the move, measured from when the host that produced this report first learned of it. */
         Duration age();
 
         /** Returns a description of the move's most recent failure, or an empty string if there has been none. */
@@ -58,13 +59,18 @@ public interface PlacementDetails {
     /** Returns the size of one replica of each group, keyed by group name. */
     Map<String, Size> sizes();
 
-    /** Returns the progress of each replica move that has started and has a target host, keyed by group name. */
+    /**
+     * Returns the progress of each running replica move, keyed by group name. Moves that only remove a replica are not
+     * included.
+     */
     Map<String, Progress> progress();
 
     /**
-     * Returns the availability zones whose failure would cause an outage. Each zone is mapped to the names of the
-     * groups that would lose their majority. A zone is mapped to an empty list if only the cluster of hosts would lose
-     * its majority, and none of the application's groups would.
+     * Returns the availability zones that are single points of failure. Each key is a zone, and its value names the
+     * application's groups that would lose their majority if that zone failed.
+     *
+     * <p>The hosts also form an internal Raft group, which creates, deletes and moves the application's groups. An
+     * empty list means that only this internal group would lose its majority.
      */
     Map<String, List<String>> zonesAtRisk();
 

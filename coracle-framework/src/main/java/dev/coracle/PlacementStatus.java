@@ -13,7 +13,7 @@ import java.util.List;
  * @param moving the moves that are in progress
  * @param planned the next moves, at most one per group
  * @param obstacles the reasons why groups cannot be placed as intended, one sentence each
- * @param details sizes, the progress of moves, and zones at risk
+ * @param details host capacity, group sizes, the progress of moves, and the zones whose failure would cause an outage
  */
 public record PlacementStatus(
         boolean paused,
@@ -85,7 +85,8 @@ public record PlacementStatus(
     }
 
     /**
-     * Returns true if the placement is stable: no replica move is in progress or planned, and there are no obstacles.
+     * Returns true if the placement is stable: no replica move is in progress or planned, and nothing prevents a group
+     * from being placed as intended.
      */
     public boolean isSettled() {
         return moving.isEmpty() && planned.isEmpty() && obstacles.isEmpty();

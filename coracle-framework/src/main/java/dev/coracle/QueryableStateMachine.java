@@ -32,8 +32,8 @@ public interface QueryableStateMachine<C, R extends @Nullable Object> extends St
      * <p>The thread that completes the stage also encodes the response. Unfinished queries count toward the member's
      * pending requests, so limit their number.
      *
-     * @param timeLeft the time after which the stage is ignored and the client retries or times out. A long poll should
-     *     complete with a "nothing yet" response before then
+     * @param timeLeft the time that remains for the response. After that, the response is ignored, and the client
+     *     retries or times out. A long poll should complete with a "nothing yet" response before then
      * @return a stage that completes with the response
      */
     default CompletionStage<R> queryAsync(C query, Duration timeLeft) {

@@ -61,9 +61,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Callbacks of futures never run on the member's Raft threads; see {@link RaftBuilder#callbackExecutor}. Waiting for
  * a returned future, or polling it, does not depend on any callback having run.
  *
- * <p>{@link StateMachine#apply} may block on {@link #statusAsync}, {@link #reports}, {@link #canStop} and
- * {@link #stepDown}, and with a timeout on {@link #stopped}. All other requests may need the thread that runs
- * {@code apply}. Blocking that thread on such a request, or on a stage that depends on one, throws
+ * <p>{@link StateMachine#apply} may wait for the futures of {@link #statusAsync}, {@link #reports}, {@link #canStop}
+ * and {@link #stepDown}. It may also wait for {@link #stopped}, but only with a timeout. All other requests may need
+ * the thread that runs {@code apply}. Blocking that thread on such a request, or on a stage that depends on one, throws
  * {@link IllegalStateException}.
  *
  * @param <C> the type of the commands
@@ -140,7 +140,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     /**
      * Replicates a command like {@link #propose(Object)}, and also reports its log index. Pass the index to
      * {@link #readAt} to read your own write on any member without contacting the leader. During a rolling upgrade, a
-     * leader whose version is too old to support this method refuses the request.
+     * leader whose Coracle version is too old to support this method refuses the request.
      *
      * @return a future that completes with the state machine's result and the command's log index
      * @throws IllegalArgumentException if the command cannot be encoded
@@ -170,8 +170,8 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      *
      * <p>The previous client may have had up to 256 commands in flight, so a command that fails now may already have
      * been applied earlier. Failures are therefore reported as {@link RaftException.Certainty#UNKNOWN} until the
-     * sequence number is 256 higher than that of the first successful command. The exceptions are a command that the
-     * state machine refused, and a sequence number that was already used for a different command.
+     * sequence number is 256 higher than that of the first successful command. This does not apply if the state machine
+     * refused the command, or if the sequence number was already used for a different command.
      *
      * @param nextSequence the sequence number of the next command; the cluster may discard the results of lower numbers
      * @throws IllegalArgumentException if {@code nextSequence} is not positive
@@ -317,8 +317,8 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     /**
      * Returns the lowest application version among all members, including learners, as last heard by this member. The
      * value lags by up to three election timeouts, and decreases after a rollback. A member that has not responded yet
-     * is assumed to run the required version. Use the value to decide which features to offer, but never inside
-     * {@code apply}, because it is not deterministic.
+     * is assumed to run the cluster's minimum application version. Use the value to decide which features to offer, but
+     * never inside {@code apply}, because it is not deterministic.
      */
     public int lowestApplicationVersion() {
         return engineOrRoot().context().versions().lowestApplicationVersion();
@@ -386,7 +386,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
 
     /**
      * Checks whether the given member can be stopped now, by asking all members whether a majority could still commit
-     * without it. A member whose version is too old to report its status does not count toward that majority.
+     * without it. A member whose Coracle version is too old to report its status does not count toward that majority.
      *
      * @return a future that completes with the verdict
      */
@@ -431,8 +431,8 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     }
 
     /**
-     * Returns this member's view of the pending events, timers and messages, without blocking. Only the leader's view
-     * includes the reasons for delays.
+     * Returns this member's view of the pending events, timers and messages, without blocking. Only the leader also
+     * reports why delivery is delayed.
      */
     public EffectsStatus effectsStatus() {
         return engine().effects().status();
@@ -456,9 +456,9 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * Makes this member start an election now. Check {@link #leader} for the outcome. To replace a healthy leader, use
      * {@link #transferLeadership} instead.
      *
-     * <p>The call has no effect during the first election timeout after a restart. If this member has heard from a
-     * leader within the last election timeout, the call also has no effect in two further cases: that leader may hold a
-     * {@linkplain Consistency#LEASE lease}, or that leader still accepts connections.
+     * <p>The call has no effect during the first election timeout after a restart. It also has no effect for one
+     * election timeout after this member last heard from a leader, if that leader still accepts connections or may hold
+     * a {@linkplain Consistency#LEASE lease}.
      */
     public void campaign() {
         RaftNode node = running() == null ? null : engine().node().get();
@@ -645,8 +645,8 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * in the log, their outcome is unknown.
      *
      * <p>This method waits up to five seconds for a running call to the state machine to return, and up to five seconds
-     * for a snapshot that is being written. If the call is still running after that, the state machine instance cannot
-     * be used for a new member until the call returns.
+     * for a snapshot that is being written. If the state machine is still busy after that, it cannot be used for a new
+     * member until its call returns.
      *
      * <p>Finally, this method waits up to five seconds for the callbacks of {@link #stopped}. It skips that wait if one
      * of those callbacks called this method or is exiting the process.

@@ -77,10 +77,10 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Sets how error messages name the settings, for a program that exposes them under other names, such as command
-     * line options or configuration keys. The function maps the name of a builder method, such as
-     * {@code dataDirectory}, to the name that users know. Call this method before the other setters. By default, the
-     * method names are used.
+     * Sets the names by which error messages refer to this builder's settings. Use it if your program exposes the
+     * settings under other names, such as command line options or configuration keys. The function maps the name of a
+     * builder method, such as {@code dataDirectory}, to the name that users know. Call this method before the other
+     * setters. By default, the method names are used.
      */
     public RaftBuilder<C, R, S> settingNames(UnaryOperator<String> value) {
         settings.names = Objects.requireNonNull(value, "settingNames");
@@ -152,10 +152,9 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Bootstraps a new cluster if the data directory is empty, unless a member at one of the given addresses already
-     * belongs to a cluster, in which case this member joins it. The first member can therefore be restarted with the
-     * same settings after losing its disk without creating a second cluster, as long as one of the other members
-     * responds.
+     * Bootstraps a new cluster if the data directory is empty and no cluster exists at the given addresses. If one
+     * exists, this member joins it instead. A first member that has lost its disk can therefore restart with unchanged
+     * settings. It does not create a second cluster, as long as one of the other members responds.
      *
      * @param companionAddresses the addresses of the other current or future members; this member's own address may be
      *     included
@@ -183,8 +182,8 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Makes a member that {@linkplain #join joins} replace a member that is permanently lost. The lost member is
-     * removed under the rules of {@link Raft#change}. This setting is not needed to replace a member at the same
+     * Makes this member replace a permanently lost member when it {@linkplain #join joins} the cluster. The lost member
+     * is removed under the rules of {@link Raft#change}. This setting is not needed to replace a member at the same
      * address, which happens automatically. It is ignored if the data directory already belongs to a member.
      *
      * @param memberId the ID of the lost member
@@ -196,9 +195,9 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Sets whether a member that {@linkplain #join joins} remains a non-voting learner until it is promoted with
-     * {@link Raft#change}. A learner replicates the log and serves reads. This setting is ignored if the data directory
-     * already belongs to a member. The default is false.
+     * Sets whether this member, after it {@linkplain #join joins} the cluster, remains a non-voting learner until it is
+     * promoted with {@link Raft#change}. A learner replicates the log and serves reads. This setting is ignored if the
+     * data directory already belongs to a member. The default is false.
      */
     public RaftBuilder<C, R, S> learner(boolean value) {
         settings.learner = value;
@@ -275,8 +274,8 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * </ul>
      *
      * <p>If the addresses are {@code NAME-0}, {@code NAME-1} and so on with the same domain and port, the next six such
-     * names are contacted too. This finds later members even if all initial members have lost their directories. This
-     * mode requires Coracle's native protocol.
+     * names are contacted too. This finds members that were added later, even if all initial members have lost their
+     * directories. This mode requires Coracle's native protocol.
      *
      * @param addresses the {@code host:port} addresses of the initial members, usually three, in any order. Use the
      *     same list on all members, including those added later
@@ -336,9 +335,9 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Sets the kind of application that the cluster runs. Joining members, clients and data directories of a different
-     * kind are refused. The default is {@link ClusterKind#APPLICATION}, which matches any application except Coracle's
-     * key-value store.
+     * Sets the kind of application that the cluster runs. The member refuses any client, data directory or joining
+     * member of a different kind. The default is {@link ClusterKind#APPLICATION}, which matches any application except
+     * Coracle's key-value store.
      */
     public RaftBuilder<C, R, S> kind(ClusterKind value) {
         settings.kind = Objects.requireNonNull(value, "kind").toString();
@@ -455,9 +454,10 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Sets a function that returns the minimum {@linkplain MemberReport#formatLevel format level} (Coracle's data
-     * format version) that a member needs to apply a command. By default, every command requires level 0. For Coracle's
-     * own modules; applications use {@link #commandVersion} instead.
+     * Sets a function that maps each command to the lowest {@linkplain MemberReport#formatLevel format level} that can
+     * apply it. The format level is the version of Coracle's data format, and rises with Coracle's releases. By
+     * default, every command requires level 0. For Coracle's own modules; applications use {@link #commandVersion}
+     * instead.
      *
      * <p>A command that requires level 2 is refused while any member is known to be at level 1, but accepting it does
      * not raise the cluster's minimum level. A command that requires a higher level permanently raises the minimum, as
@@ -472,9 +472,9 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Sets the number of log entries to retain before a snapshot, so that slightly lagging members can catch up without
-     * a snapshot transfer. The total size of the retained entries is limited to {@link #snapshotBytes}. Must not be
-     * negative. The default is 5,000, or unlimited for a {@link DiskStateMachine}.
+     * Sets the number of log entries to retain although a snapshot covers them, so that slightly lagging members can
+     * catch up without a snapshot transfer. The total size of the retained entries is limited to
+     * {@link #snapshotBytes}. Must not be negative. The default is 5,000, or unlimited for a {@link DiskStateMachine}.
      *
      * <p>A leader retains additional entries as long as it has free disk space. After sending a snapshot to a member,
      * it keeps the entries that follow the snapshot until that member has caught up. With a {@code DiskStateMachine},
@@ -568,10 +568,10 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Allows a member that bootstrapped its own cluster to start, although another cluster with the same name lists a
-     * member at the same address. Normally this conflict stops the member, because it usually means that the member's
-     * data directory was wiped and it then created a second cluster by mistake. Use this setting only if this member's
-     * own cluster is the right one.
+     * Lets this member start although another cluster claims it. The conflict arises if this member bootstrapped its
+     * own cluster, but another cluster with the same name lists a member at this address. Normally the conflict stops
+     * the member, because it usually means that the member's data directory was wiped and it then created a second
+     * cluster by mistake. Use this setting only if this member's own cluster is the right one.
      *
      * <p>The data directory records the decision, so the setting is needed for only one start. An {@link #inMemory}
      * member needs it at every start.
@@ -591,7 +591,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     /**
      * Skips a log entry whose command crashes the state machine (a poison command). The command is treated as refused,
      * and is not decoded. Use this only for an entry that no member has applied, and set it on every current and future
-     * member; members that disagree diverge and stop.
+     * member; if only some members skip the entry, the members diverge and stop.
      *
      * <p>Call this method repeatedly to skip several entries. It has no effect on an entry without a command. The
      * member does not start if the entry belongs to a different cluster.
@@ -668,8 +668,9 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Sets a predicate that identifies commands that never emit events, send messages or schedule timers; canceling
-     * timers is allowed. The predicate must be fast and thread-safe. By default, it matches no command.
+     * Sets a predicate that identifies the commands without side effects. Such commands never emit events, send
+     * messages or schedule timers, but may cancel timers. The predicate must be fast and thread-safe. By default, it
+     * matches no command.
      *
      * <p>The leader accepts matching commands even when the pending events, messages and timers have reached
      * {@link #maxEffectBytes}. A command with a new {@linkplain Once idempotency key} is still rejected if there is no
@@ -710,7 +711,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     /**
      * Sets whether the JVM may exit while this member is running. The default is true, because all of the member's
      * threads are daemon threads. If false, the member keeps the JVM alive until it stops. This setting has no effect
-     * in a {@link World} that provides its own threads.
+     * in a runtime environment ({@link World}) that provides its own threads.
      */
     public RaftBuilder<C, R, S> daemonThreads(boolean value) {
         settings.daemonThreads = value;
@@ -722,8 +723,8 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * threads, not on the common pool. The member does not shut the executor down.
      *
      * <p>A direct or busy executor delays callbacks and dependent futures, but never the requests themselves. A
-     * callback that the executor rejects runs on Coracle's threads. A thread that adds a callback to a completed future
-     * runs that future's callbacks itself.
+     * callback that the executor rejects runs on Coracle's threads. If a future is already complete when a callback is
+     * added, its callbacks run on the calling thread.
      */
     public RaftBuilder<C, R, S> callbackExecutor(Executor value) {
         settings.callbackExecutor = Objects.requireNonNull(value, "callbackExecutor");
@@ -742,9 +743,9 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Allows a start that was refused because of an incompatible schema change in {@link Codec#records}. <b>This only
-     * turns off the check, and converts no data.</b> Use it only if no log, snapshot or other member contains an
-     * affected value. Each member needs this setting for one start.
+     * Allows the member to start although the types serialized by {@link Codec#records} have changed incompatibly.
+     * <b>This only turns off the check, and converts no data.</b> Use it only if no log, snapshot or other member
+     * contains an affected value. Each member needs this setting for one start.
      *
      * @param shapeId the ID of the new schema, as given in the error message, or several IDs separated by commas. No
      *     other schema is accepted
@@ -795,8 +796,8 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Returns the configured request observer, if any. A module such as the key-value store uses the observer directly,
-     * to report an operation that consists of several requests as a single one. For Coracle's own modules; applications
+     * Returns the configured request observer, if any. A module such as the key-value store calls the observer itself,
+     * so that an operation is reported once even if it takes several requests. For Coracle's own modules; applications
      * do not need this method.
      */
     public Optional<RequestObserver> requestObserver() {
@@ -876,12 +877,12 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Starts the member in the given runtime environment, with a wrapper around its state machine, as a test harness
-     * needs. Commands, snapshots and restores go to the wrapper, which must delegate them. Queries access the state
+     * Starts the member in the given runtime environment, with a wrapper that lets a test harness observe the state
+     * machine. Commands, snapshots and restores go to the wrapper, which must delegate them. Queries access the state
      * machine directly.
      *
-     * @param observer the wrapper. If it wraps a {@link DiskStateMachine}, it must either be one too, or open and close
-     *     the state machine itself
+     * @param observer the wrapper. If it wraps a {@link DiskStateMachine}, the wrapper must either implement that
+     *     interface too, or take care of opening and closing the wrapped state machine
      */
     public Raft<C, R, S> start(World world, StateMachine<C, R> observer) throws StartException, StorageException {
         MemberConfiguration<C, R, S> checked = settings.copy();

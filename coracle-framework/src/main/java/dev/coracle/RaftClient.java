@@ -50,8 +50,8 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>A client stays bound to the first cluster in which it finds a leader. There is one exception, for disaster
- * recovery: if no known member responds, and a more recently restored or recovered cluster with the same name responds
- * at one of the client's addresses, the client logs a warning and switches to that cluster.
+ * recovery. If no known member responds, the client may switch to another cluster at one of its addresses, and logs a
+ * warning. That cluster must have the same name, and must have been restored or recovered more recently.
  *
  * <p>Remote clients are not supported by clusters that use the raft-rs wire protocol, or by members whose Coracle
  * version predates this class.
@@ -186,9 +186,9 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         }
 
         /**
-         * Returns the configured request observer, if any. A module such as the key-value store uses the observer
-         * directly, to report an operation that consists of several requests as a single one. For Coracle's own
-         * modules; applications do not need this method.
+         * Returns the configured request observer, if any. A module such as the key-value store calls the observer
+         * itself, so that an operation is reported once even if it takes several requests. For Coracle's own modules;
+         * applications do not need this method.
          */
         public Optional<RequestObserver> requestObserver() {
             return Optional.ofNullable(requestObserver);
@@ -350,8 +350,8 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
      * codec of {@link Codec}, or a {@link Codec.Plain} such as {@code JacksonCodec}. Any other codec, including one
      * from {@link Codec#of}, receives the wrapped bytes.
      *
-     * <p>The detection does not work with older members. For those, wrap the client's result codec in
-     * {@code Codec.nullable} explicitly.
+     * <p>The detection does not work with members that run an older Coracle version. In that case, wrap the client's
+     * result codec in {@code Codec.nullable} explicitly.
      */
     public static <C, R extends @Nullable Object> Builder<C, R> builder(Codec<C> commands, Codec<R> results) {
         return new Builder<>(commands, results);
@@ -414,8 +414,8 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
      * resulting changes. For Coracle's own modules; applications do not need this method.
      *
      * @param timeout the maximum time to wait, greater than 0, or null for the default request timeout
-     * @param reader converts the response to the result, or throws a {@link RaftException} to fail the call. It must
-     *     not block
+     * @param reader converts the state machine's response to the value of the returned future, or throws a
+     *     {@link RaftException} to fail the call. It must not block
      * @return a future that completes with the value that {@code reader} returns
      */
     public <T extends @Nullable Object> CompletableFuture<T> call(

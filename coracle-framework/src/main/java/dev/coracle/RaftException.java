@@ -59,8 +59,9 @@ public final class RaftException extends RuntimeException {
          */
         SESSION_EXPIRED,
         /**
-         * The result is unavailable. Either an earlier attempt in a {@link ClientSession} applied the command and its
-         * result was not retained, or the response to a query could not be encoded.
+         * The request was executed, but its result is unavailable. For example, an earlier attempt in a
+         * {@link ClientSession} applied the command and the cluster did not retain the result, or the response to a
+         * query could not be encoded.
          */
         RESULT_GONE,
         /** The application's code, such as a query, threw an exception, which is available as the cause. */

@@ -76,9 +76,9 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Returns a client for one group or shard. The client uses this host's replica while it is running, and other hosts
-     * otherwise. It is closed together with this host, so closing it directly has no effect. If the group is deleted,
-     * the client fails permanently.
+     * Returns a client for one group or shard. The client sends requests to this host's replica if that replica is
+     * running, and to other hosts otherwise. The client is closed together with this host, so closing it directly has
+     * no effect. If the group is deleted, the client fails permanently.
      *
      * @throws IllegalArgumentException if the group is unknown to this host, or has a different type
      */
@@ -112,10 +112,10 @@ public final class RaftHost implements AutoCloseable {
         requireType(name, declared.type().name(), type);
         CachedShardClients known = shards.get(name);
         if (known == null || known.isDeleted().getAsBoolean()) {
-            // Look up the shards' lifecycle managers before creating the clients. A manager reports whether its shard
-            // has been deleted. With the opposite order, a shard could be deleted and re-created between the two steps.
-            // The cache would then pair the old shard's client with the new shard's manager, and never notice the
-            // deletion.
+            // Look up the shards' lifecycle managers first, and then create the clients. The cache asks the managers
+            // whether a shard has been deleted. In the opposite order, a shard that is deleted and re-created between
+            // the two steps would leave the cache with the old client but the new manager, so the deletion would go
+            // unnoticed.
             List<ReplicaLifecycleManager> slots = GroupNames.ofSet(name, declared.shards()).stream()
                     .map(this::slot)
                     .toList();
@@ -146,9 +146,9 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Returns a placeholder for this host's replica if the group cannot be created yet, because too few hosts know the
-     * group's type. In all other cases, returns an empty optional. The placeholder lets an application finish starting
-     * during a rolling upgrade that introduces the type.
+     * Returns a placeholder for this host's replica of a group that does not exist yet. A placeholder is available only
+     * while too few hosts know the group's type for the group to be created. In all other cases, returns an empty
+     * optional. The placeholder lets an application finish starting during a rolling upgrade that introduces the type.
      *
      * <p>Requests to the placeholder fail with {@code NO_LEADER} until the replica is running. After that, the
      * placeholder delegates to the replica.
@@ -192,7 +192,8 @@ public final class RaftHost implements AutoCloseable {
 
     /**
      * Creates a group at run time. If a group with this name and type exists, nothing changes, so the request is safe
-     * to retry. If the hosts have declared a set of shards with this name, the request applies to that set of shards.
+     * to retry. If the hosts have declared a set of shards with this name, this method creates those shards instead of
+     * a single group.
      *
      * @param name a group name, with the syntax described for {@link RaftHostBuilder#group}
      * @return a future that completes when the group accepts commands and is known to this host. The future fails with
@@ -245,8 +246,8 @@ public final class RaftHost implements AutoCloseable {
      * sets {@link GroupType#replicas}, the copy may be placed on a less loaded host.
      *
      * <p>The other replicas must form a majority, because this replica might otherwise hold the only copy of a command.
-     * A replica that is still running can be repaired only if it has detected a divergence: its commands produce
-     * different events, messages or timers than the log has recorded.
+     * A replica that is still running can be repaired only if it has detected that it has diverged, meaning that it
+     * computed different events, messages or timers for a command than the log records.
      *
      * @return a future that completes when the group has removed the old replica, or fails with a {@link RaftException}
      */
@@ -269,8 +270,8 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Returns a future that completes when every declared group exists and each of this host's replicas, except stopped
-     * ones, knows a leader. The future fails after the given timeout.
+     * Returns a future that completes when all groups declared in the builder exist, and each of this host's replicas
+     * knows a leader. Stopped replicas are ignored. The future fails after the given timeout.
      */
     public CompletableFuture<@Nullable Void> awaitLeaders(Duration timeout) {
         long deadlineNanos = requests().deadline(timeout);
@@ -314,8 +315,8 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Returns a future that completes with this host's Raft status as a member of the cluster of hosts, including the
-     * warnings of its replicas.
+     * Returns a future that completes with this host's Raft status in the internal group that all hosts form. The
+     * status also includes the warnings of this host's replicas.
      *
      * <p>After a start, the host becomes {@linkplain RaftStatus#isReady ready} when each of its replicas has caught up
      * and is a voter. The host does not wait for stopped replicas. It also stops waiting for a replica that is hung or
@@ -346,8 +347,8 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Returns all groups that this host declares or that the cluster has recorded, as a map from group name to type
-     * name. This method does not block.
+     * Returns all groups that exist in the cluster or are declared in this host's builder, as a map from group name to
+     * type name. This method does not block.
      */
     public Map<String, String> groups() {
         return host.replicas().slots().stream()
@@ -424,8 +425,8 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Returns the configured {@link RaftHostBuilder#requestObserver}, if any. A module such as the key-value store uses
-     * the observer directly, to report an operation that consists of several requests as a single one. For Coracle's
+     * Returns the configured {@link RaftHostBuilder#requestObserver}, if any. A module such as the key-value store
+     * calls the observer itself, so that an operation is reported once even if it takes several requests. For Coracle's
      * own modules; applications do not need this method.
      */
     public Optional<RequestObserver> requestObserver() {
@@ -585,14 +586,16 @@ public final class RaftHost implements AutoCloseable {
         return root.clusterName();
     }
 
-    /** Returns the ID of the cluster of hosts. Each group has its own, different cluster ID. */
+    /**
+     * Returns the ID of the cluster that the hosts form. It differs from the cluster IDs of the individual Raft groups.
+     */
     public long clusterId() {
         return root.clusterId();
     }
 
     /**
-     * Permanently leaves all groups and the cluster, and then stops this host; see {@link Raft#leave}. This may take as
-     * long as {@link #remove}.
+     * Permanently leaves all groups and the cluster, and then stops this host; see {@link Raft#leave}. The timeout is
+     * the same as for {@link #remove}.
      *
      * @return a future that completes when this host has stopped
      */

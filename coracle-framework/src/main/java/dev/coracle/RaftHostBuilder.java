@@ -64,8 +64,8 @@ public final class RaftHostBuilder {
     }
 
     /**
-     * Declares a set of shards: the groups {@code name/0} to {@code name/(count - 1)}, among which {@link Shards}
-     * selects by key. Each shard behaves like a group declared with {@link #group}.
+     * Declares a set of shards: the groups {@code name/0} to {@code name/(count - 1)}. {@link Shards} maps each key to
+     * one of these groups. Each shard behaves like a group declared with {@link #group}.
      *
      * @param count the number of shards, at least 1. The cluster records it, and a later start with a different number
      *     fails
@@ -87,9 +87,9 @@ public final class RaftHostBuilder {
     }
 
     /**
-     * Sets this host's failure domain, such as an availability zone or a rack. Groups that set
-     * {@link GroupType#replicas} are spread so that they survive the loss of one zone, if there are enough zones. By
-     * default, each host is its own zone.
+     * Sets this host's failure domain, such as an availability zone or a rack. If a group's type sets
+     * {@link GroupType#replicas}, its replicas are spread across the zones. Given enough zones, the group then survives
+     * the loss of any one zone. By default, each host is its own zone.
      *
      * @param value 1 to 100 ASCII letters, digits, dots, hyphens and underscores, beginning with a letter or digit
      */
@@ -99,8 +99,9 @@ public final class RaftHostBuilder {
     }
 
     /**
-     * Sets the preferred {@link #zone} for the leaders of groups that set {@link GroupType#replicas}. It takes effect
-     * once all hosts are configured with the same value. By default, leaders are spread across all hosts.
+     * Sets the preferred {@link #zone} for group leaders. The preference applies only to groups whose type sets
+     * {@link GroupType#replicas}, and takes effect once all hosts are configured with the same value. By default,
+     * leaders are spread across all hosts.
      */
     public RaftHostBuilder leaderZone(String value) {
         settings.leaderZone = GroupNames.require("leaderZone", value);
@@ -108,8 +109,8 @@ public final class RaftHostBuilder {
     }
 
     /**
-     * Sets how error messages name the settings, for a program that exposes them under other names. See
-     * {@link RaftBuilder#settingNames}.
+     * Sets the names by which error messages refer to this builder's settings, such as your program's command line
+     * options. The function maps a builder method's name to the name to show. See {@link RaftBuilder#settingNames}.
      */
     public RaftHostBuilder settingNames(UnaryOperator<String> value) {
         root.settingNames(value);
@@ -162,7 +163,7 @@ public final class RaftHostBuilder {
     }
 
     /**
-     * Makes a host that {@linkplain #join joins} replace the given permanently lost host in all groups. See
+     * Makes this host replace a permanently lost host, in all groups, when it {@linkplain #join joins} the cluster. See
      * {@link RaftBuilder#replaces}.
      */
     public RaftHostBuilder replaces(long hostId) {
@@ -189,8 +190,8 @@ public final class RaftHostBuilder {
     }
 
     /**
-     * Sets which entry of the {@link #members} list is this host, for when the address does not identify it. See
-     * {@link RaftBuilder#id}.
+     * Sets this host's ID, which selects its entry in the {@link #members} list. This setting is needed only if the
+     * entry cannot be found by this host's address. See {@link RaftBuilder#id}.
      */
     public RaftHostBuilder id(long value) {
         root.id(value);
@@ -213,8 +214,8 @@ public final class RaftHostBuilder {
     }
 
     /**
-     * Tells this host to ignore the cluster with the given ID. Normally, a host that bootstrapped its own cluster
-     * refuses to start if its address belongs to a member of another cluster with the same name. See
+     * Lets this host start although the cluster with the given ID claims it. Normally, a host that bootstrapped its own
+     * cluster refuses to start if another cluster with the same name lists a member at this address. See
      * {@link RaftBuilder#ignoreCluster}.
      */
     public RaftHostBuilder ignoreCluster(String clusterId) {
@@ -329,8 +330,9 @@ public final class RaftHostBuilder {
     }
 
     /**
-     * Returns the object of the given class that this builder passes to the host's state machines, and creates that object
-     * on the first call. For Coracle's own modules; applications do not need this method.
+     * Returns the attachment of the given class, creating it with the factory on the first call. An attachment is a
+     * shared object that the host's state machines can look up by its class. For Coracle's own modules; applications do
+     * not need this method.
      */
     public <T> T attachment(Class<T> type, Supplier<T> factory) {
         Map<Class<?>, Object> all = new HashMap<>(settings.attachments);
@@ -381,8 +383,9 @@ public final class RaftHostBuilder {
     }
 
     /**
-     * Accepts a schema change of the entity types on this host, in addition to the changes that each type accepts with
-     * {@link GroupType#acceptCodecShape}. See {@link RaftBuilder#acceptCodecShape}.
+     * Allows this host to start although the classes of its entities ({@code coracle-entities}) have changed
+     * incompatibly. The argument is the schema ID from the error message. IDs passed to
+     * {@link GroupType#acceptCodecShape} are accepted too. See {@link RaftBuilder#acceptCodecShape}.
      */
     public RaftHostBuilder acceptCodecShape(String shapeId) {
         root.acceptCodecShape(shapeId);

@@ -127,8 +127,8 @@ public record RaftStatus(
      * {@link MemberActivity#unreadyReason} gives the reason.
      *
      * <p>A member that joins in order to become a voter is not ready until it has been promoted from learner to voter.
-     * A {@link RaftHost} can be ready even if the cluster of hosts has no leader, as long as one of the host's groups
-     * has a leader.
+     * A {@link RaftHost} can be ready even if the internal group that all hosts form has no leader, as long as one of
+     * the application's groups on the host has a leader.
      */
     public boolean isReady() {
         return (leader != 0 || activity.servesWithoutLeader())

@@ -14,13 +14,15 @@ import org.jspecify.annotations.Nullable;
 public interface RequestObserver {
     /** The kind of an observed request. Later versions may add constants. */
     enum Kind {
-        /** A request that writes: a command, the opening of a session, or a write to the store. */
+        /** A request that writes: a command, the opening of a session, or a write to the key-value store. */
         COMMAND,
         /** A read-only request: a query or a read. */
         QUERY,
-        /** An attempt to acquire a lock, a semaphore permit, or the leadership of an election. */
+        /** An attempt to acquire a lock or a semaphore permit, or to win an application-level leader election. */
         LOCK,
-        /** The release of a lock, a semaphore permit, or the leadership of an election. */
+        /**
+         * The release of a lock or a semaphore permit, or the resignation from an application-level leader election.
+         */
         UNLOCK
     }
 
@@ -51,8 +53,8 @@ public interface RequestObserver {
         /**
          * Called when the request has finished. This is the last call for the request.
          *
-         * @param outcome {@link #OK}, {@link #NOT_ACQUIRED}, or the name of the kind of a {@link RaftException} or
-         *     {@code StoreException}
+         * @param outcome {@link #OK}, {@link #NOT_ACQUIRED}, or, after a {@link RaftException} or
+         *     {@code StoreException}, the name of the exception's kind, such as {@code TIMED_OUT}
          */
         void onEnd(String outcome);
     }
@@ -69,8 +71,8 @@ public interface RequestObserver {
     Trace onStart(Kind kind, String group);
 
     /**
-     * Called instead of {@link #onStart(Kind, String)} when a command or query of an entity starts. The default
-     * implementation calls that method.
+     * Called instead of {@link #onStart(Kind, String)} at the start of a command or query that is sent to an entity
+     * ({@code coracle-entities}). The default implementation calls that method.
      *
      * @param className the simple name of the command's or query's class
      * @return the trace that receives the request's further events, or null to ignore the request
@@ -80,8 +82,9 @@ public interface RequestObserver {
     }
 
     /**
-     * Called on the handler's thread when an attempt at an entity's task starts. The attempt's trace receives only
-     * {@link Trace#onEnd}, on that same thread, with the outcome {@code OK}, {@code APPLICATION} or {@code TIMED_OUT}.
+     * Called before each attempt to run a background task that an entity ({@code coracle-entities}) has started. The
+     * call is made on the task handler's thread. The returned trace receives only {@link Trace#onEnd}, on that same
+     * thread, with the outcome {@code OK}, {@code APPLICATION} or {@code TIMED_OUT}.
      *
      * @param type the name of the task's type
      * @param attempt the number of the attempt, starting at 1

@@ -7,9 +7,9 @@ import java.util.List;
  * that are about to be stopped, so check and stop one process at a time. Later versions may add record components, so
  * use the accessors rather than the constructor or record patterns.
  *
- * @param restartRefusals the reasons against a restart: one sentence for each group that would be left without a
+ * @param restartRefusals the reasons why a restart is unsafe: one sentence for each group that would be left without a
  *     working majority
- * @param newVolumeRefusals the reasons against wiping the data directory: all {@code restartRefusals}, plus one
+ * @param newVolumeRefusals the reasons why wiping the data directory is unsafe: all {@code restartRefusals}, plus one
  *     sentence for each group that would permanently lose its majority or its last copy
  * @param remarks one sentence for each group that the restart check ignored, because the group is already unable to
  *     commit or is configured with fewer than three voters

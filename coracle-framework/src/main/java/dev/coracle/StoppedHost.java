@@ -81,8 +81,8 @@ public final class StoppedHost implements AutoCloseable {
 
         /**
          * Returns a source that restores the backup of a single group, or of a standalone {@link Raft}, as a group with
-         * the given name and type. The restore creates one unused state machine from the type, to find out whether it
-         * is a disk state machine.
+         * the given name and type. The restore calls the type's state machine factory once, only to find out whether
+         * the state is kept on disk.
          */
         public static Source group(String name, GroupType<?, ?, ?> type, InputStream backup) {
             GroupNames.require("name", name);
@@ -229,8 +229,8 @@ public final class StoppedHost implements AutoCloseable {
      * method if the groups do not fit on one host: start all hosts, and then restore the groups with
      * {@link HostClient#restore}.
      *
-     * <p>Requests to a group are refused until the group has been restored. Hosts that declare the group do not create
-     * an empty one in the meantime. Clients of the old cluster switch to the new cluster.
+     * <p>Requests to a group are refused until the group has been restored. In the meantime, a host does not create the
+     * group anew, even if its builder declares the group. Clients of the old cluster switch to the new cluster.
      */
     public static void restoreWithoutGroups(Path dataDirectory, InputStream backup)
             throws StartException, IOException, StorageException {
@@ -401,8 +401,8 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /**
-     * Writes the backup of one group. The minimum version that the cluster of hosts requires is not recorded in the
-     * group's own log, so this method adds it to the backup as an extra log entry.
+     * Writes the backup of one group. An extra log entry at the end records the minimum Coracle and application
+     * versions that the cluster requires, because the group's own log does not contain them.
      */
     private void write(String group, ReadOnlyGroupLog log, InputStream data, long dataBytes, OutputStream out)
             throws IOException, StorageException {

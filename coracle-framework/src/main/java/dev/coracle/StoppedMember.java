@@ -265,8 +265,8 @@ public final class StoppedMember implements AutoCloseable {
     }
 
     /**
-     * Writes a backup's snapshot and log entries to storage. Returns the minimum version that a member must have in
-     * order to start from the restored data.
+     * Writes a backup's snapshot and log entries to storage. Returns the minimum Coracle and application versions that
+     * a member must have in order to start from the restored data.
      */
     private static CompatibilityVersion fill(
             LogStore log, SnapshotStore snapshots, GroupBackupFormat.Reader reader, ChecksummedLogRangeFinder agreed)
@@ -339,7 +339,7 @@ public final class StoppedMember implements AutoCloseable {
     }
 
     /**
-     * Returns the position of the last emitted event that this member's data includes, or an empty optional if the
+     * Returns the log position up to which this member's data contains emitted events, or an empty optional if the
      * application uses no events, messages or timers. After a restore or recovery, call this method before starting the
      * member to find out which events were preserved.
      */
@@ -416,9 +416,9 @@ public final class StoppedMember implements AutoCloseable {
      * can neither join nor outvote it.
      *
      * <p>The new cluster's first term is the current time in milliseconds since the epoch, and is always well above the
-     * stored term. It is therefore higher than the old cluster's terms. The exception is an old cluster that was itself
-     * restored or recovered after this data was written, on a machine whose clock was then ahead of this machine's
-     * current time.
+     * stored term. It is therefore higher than the old cluster's terms. This can fail only if the old cluster also took
+     * a term from a clock, in a restore or recovery after this data was written, and that clock showed a later time
+     * than this machine's clock shows now.
      */
     public void beginNewCluster() throws StorageException {
         beginCluster(prepareChanges(world.timeMillis()), newClusterId(world));
@@ -488,8 +488,8 @@ public final class StoppedMember implements AutoCloseable {
     }
 
     /**
-     * Creates the entries that make this member the only member, in the new cluster's first term, and reserves log
-     * space for them.
+     * Creates the log entries that remove all other members, and reserves log space for them. The entries have the new
+     * cluster's first term.
      */
     private List<Entry> prepareChanges(long nowMillis) throws StorageException {
         long term =

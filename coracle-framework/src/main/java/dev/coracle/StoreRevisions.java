@@ -7,16 +7,16 @@ package dev.coracle;
  */
 public enum StoreRevisions {
     /**
-     * Revisions continue at the current time in microseconds since the epoch, a 16-digit number. This is the default.
-     * It has no effect on applications other than the store.
+     * After a restore or recovery, the key-value store's revision number jumps to the current time in microseconds
+     * since the epoch, a 16-digit number. This is the default. It has no effect on applications other than the store.
      */
     LARGE,
 
     /**
-     * Revisions continue at ten times the current time in milliseconds since the epoch. These revisions stay below
-     * 10<sup>14</sup>. Use this policy for clients that round larger numbers, such as Lua scripts. The restore or
-     * recovery is refused if the data does not belong to a key-value store, or already contains {@link #LARGE}
-     * revisions.
+     * After a restore or recovery, the key-value store's revision number jumps to ten times the current time in
+     * milliseconds since the epoch. These revisions stay below 10<sup>14</sup>. Use this policy for clients that round
+     * larger numbers, such as Lua scripts. The restore or recovery is refused if the data does not belong to a
+     * key-value store, or already contains the 16-digit revisions of the {@link #LARGE} policy.
      *
      * <p>This policy is unsafe in two cases, because new fencing tokens would be lower than tokens that the store has
      * already issued:

@@ -14,7 +14,8 @@ import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
  * Mutual TLS credentials based on key and trust managers that the application provides and can replace, such as those
- * of a Spring SSL bundle. Replacements take effect as described for {@link TlsFiles}. This class is thread-safe.
+ * of a Spring SSL bundle. New managers take effect without a restart, like the reloaded files of {@link TlsFiles}. This
+ * class is thread-safe.
  *
  * <pre>{@code
  * TlsManagers tls = TlsManagers.of(keys, trust);

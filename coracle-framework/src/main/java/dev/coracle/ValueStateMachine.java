@@ -60,8 +60,8 @@ public class ValueStateMachine<C, R extends @Nullable Object, V> implements Stat
     }
 
     /**
-     * Returns the current state. Call this method from a read or query, which may return the immutable value without
-     * copying it.
+     * Returns the current state. Call this method inside a read or query. The state is immutable, so the read or query
+     * may return it without copying it.
      */
     public final V value() {
         return value;

@@ -13,8 +13,9 @@ import java.util.Map;
  * @param digests the hexadecimal SHA-256 digest of each compared member's snapshot, keyed by member ID
  * @param differing the IDs of the members whose digest differs from the majority's. If no majority of the compared
  *     members agrees, the list contains all compared members
- * @param pinningChecked whether at least one member applied further commands between capturing its state and writing
- *     it. If so, the verification also tested that later commands do not alter a captured state
+ * @param pinningChecked whether the verification also tested that later commands do not alter a captured (pinned)
+ *     state. This is true if at least one member applied further commands between capturing its state and serializing
+ *     it
  * @param problems one sentence for each difference and for each member that was not compared; empty if all members
  *     agree
  */

@@ -44,10 +44,10 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
         /** Tasks that may block on disk I/O. This is the default purpose of a worker. */
         BLOCKING,
 
-        /** Short tasks that must run on time even while state machines or listeners block. */
+        /** Short timer tasks that must run on time even while state machines or listeners block. */
         TIMERS,
 
-        /** The application's listeners, which may block for any time. */
+        /** Calls to the application's listeners, which may block indefinitely. */
         LISTENERS
     }
 
@@ -77,14 +77,17 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
         }
 
         /**
-         * Returns a view of this thread provider whose new workers run on the thread pool for the given kind of task.
-         * The default implementation ignores the purpose.
+         * Returns a thread provider like this one, except that the workers it creates run on the thread pool for the
+         * given kind of task. The default implementation ignores the purpose.
          */
         default Threads forPurpose(Purpose purpose) {
             return this;
         }
 
-        /** Runs a task that may block until the member's other threads have finished, such as the member's shutdown. */
+        /**
+         * Runs a long task, such as the member's shutdown. The task may block until the member's other threads have
+         * finished.
+         */
         void runToEnd(String name, Runnable task);
 
         /**
@@ -97,8 +100,8 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
          * Returns the executor that runs the application's codecs for requests and responses. The executor must neither
          * block nor run a task on the calling thread.
          *
-         * <p>The default is the callback executor of the {@link #reserved} threads, so that codecs keep running even if
-         * the application's callbacks block all other threads.
+         * <p>By default, codecs run on the threads that are {@link #reserved} for Coracle's own callbacks. They
+         * therefore keep running even if the application's callbacks block all other threads.
          */
         default Executor codecs() {
             return reserved().dependents();
@@ -114,17 +117,18 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
         }
 
         /**
-         * Returns the executor that runs the handlers of entities' tasks. The submitted tasks may block forever, so each
-         * needs a thread of its own. The default, meant for simulations, is the callback executor {@link #dependents}.
+         * Returns the executor that runs the background tasks that entities ({@code coracle-entities}) have started.
+         * The submitted tasks may block forever, so each needs a thread of its own. The default, meant for simulations,
+         * is the callback executor {@link #dependents}.
          */
         default Executor taskHandlers() {
             return dependents();
         }
 
         /**
-         * Returns a view of this thread provider with its own callback executor ({@link #dependents}). Modules such as
-         * the key-value store use this view so that slow application callbacks cannot delay them. The default
-         * implementation, meant for simulations, returns this instance.
+         * Returns a thread provider like this one, but with a separate executor for the callbacks of futures
+         * ({@link #dependents}). Modules such as the key-value store use it so that slow application callbacks cannot
+         * delay them. The default implementation, meant for simulations, returns this instance.
          */
         default Threads reserved() {
             return this;
@@ -213,8 +217,8 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
      */
     public interface Pools extends AutoCloseable {
         /**
-         * Returns the thread provider for one group. The provider's workers can be used immediately. Its
-         * {@link Threads#run} method may be called only after this object's {@link #start} method.
+         * Returns the thread provider for one group. The provider's workers can be used immediately. Do not call
+         * {@link Threads#run} on it before calling {@link #start} on these pools.
          *
          * @param group the group's name
          * @param reserved true to give the group a dedicated thread for applying commands, and further threads that
@@ -235,8 +239,8 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
         }
 
         /**
-         * Returns the executor that the maintenance of the shared log uses to sync many files to disk in parallel. The
-         * default implementation, meant for simulations, runs tasks on the calling thread.
+         * Returns the executor for syncing many files to disk in parallel, during maintenance of the log that all
+         * groups share. The default implementation, meant for simulations, runs tasks on the calling thread.
          */
         default Executor diskHelpers() {
             return Runnable::run;
@@ -306,7 +310,8 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
      * @param admission decides which peers may connect
      * @param listener is notified of refused connections
      * @param callHandler handles incoming requests
-     * @param raftServiceHandler handles raftify's requests, or null if they are not served
+     * @param raftServiceHandler handles requests from nodes of the Rust framework raftify, or null if they are not
+     *     served
      * @param serverCredentials the TLS credentials for incoming connections, or null
      * @param channelCredentials the TLS credentials for outgoing connections, or null
      */
@@ -358,8 +363,8 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
         Caller caller(@Nullable ChannelCredentials credentials);
 
         /**
-         * Creates a client endpoint like {@link #caller(ChannelCredentials)}, whose requests only clusters of the given
-         * kind accept. The default implementation ignores the kind.
+         * Creates a client endpoint like {@link #caller(ChannelCredentials)}, but for one kind of cluster. Clusters of
+         * any other kind refuse its requests. The default implementation ignores the kind.
          *
          * @param clusterKind the string form of a {@link ClusterKind}
          */

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * implementation may also be a {@code DiskStateMachine} or a {@code QueryableStateMachine}. It requires Coracle's
  * native wire protocol (dialect).
  *
- * <p>If an existing application changes from a plain {@link StateMachine} to this interface, it must set
- * {@code effectsSince}.
+ * <p>If an existing application changes from a plain {@link StateMachine} to this interface, it must pass the
+ * application version of that change to {@code RaftBuilder.effectsSince}.
  *
  * @param <C> the type of the commands
  * @param <R> the type of the results
@@ -26,9 +26,10 @@ public interface ActiveStateMachine<C, R extends @Nullable Object> extends State
     R apply(C command, Effects<C> effects);
 
     /**
-     * Returns the compensating command, such as a refund, that this group applies when a recipient has refused one of
-     * its messages. This method is called once for each returned message, and its result must depend only on that
-     * message. The default returns an empty optional, in which case the message is only logged and counted.
+     * Called when a message that this group sent has come back, for example because the recipient refused it. Returns a
+     * compensating command, such as a refund, for this group to apply. This method is called once for each returned
+     * message, and its result must depend only on that message. The default returns an empty optional, in which case
+     * the message is only logged and counted.
      */
     default Optional<C> onReturned(Returned message) {
         return Optional.empty();
@@ -45,8 +46,8 @@ public interface ActiveStateMachine<C, R extends @Nullable Object> extends State
     }
 
     /**
-     * Applies a command with the {@link Effects} that the log entry carries. This lets a wrapper delegate to this state
-     * machine without knowing about effects.
+     * Applies a command by passing it, with the {@link Effects} object from the entry, to the overload that takes
+     * effects. A wrapper can therefore treat this state machine like a plain {@code StateMachine}.
      */
     @Override
     // The cast is safe, because the entry's Effects object was created for command type C.

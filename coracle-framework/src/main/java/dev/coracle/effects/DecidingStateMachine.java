@@ -35,7 +35,7 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
         SINGLE,
         /**
          * An idempotent call, which is retried even if its outcome is unknown. The state machine must detect
-         * duplicates. If it refused the original call, it must also refuse the duplicate.
+         * duplicates. If the state machine refused the original call, it must also refuse the duplicate.
          */
         REPEATABLE,
         /**
@@ -58,13 +58,16 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
      */
     interface Downgradable<C> {
         /**
-         * Returns this request in the older format. The result is sent if the leader rejects this request for having
-         * unknown fields.
+         * Returns this request in the format of an earlier Coracle release. The client sends the result instead if the
+         * leader rejects this request for having unknown fields.
          */
         C forOlderLeader();
     }
 
-    /** A request that has a name for traces. For Coracle's own modules; applications do not need this interface. */
+    /**
+     * A request that supplies the name under which it appears in distributed traces. For Coracle's own modules;
+     * applications do not need this interface.
+     */
     interface Named {
         /** Returns the simple class name of the application's command or query in this request. */
         String className();
@@ -84,11 +87,15 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
     }
 
     /**
-     * The facilities of the member that runs the state machine. All methods may be called from any thread. For Coracle's
-     * own modules; applications do not need this interface.
+     * Services that a Raft member provides to its state machine, such as a clock, unique IDs and an executor for
+     * blocking tasks. The state machine receives this object through {@code setEnvironment}. All methods may be called
+     * from any thread. For Coracle's own modules; applications do not need this interface.
      */
     interface Environment {
-        /** Returns the object that {@code RaftHostBuilder.attachment} has stored for the given class. */
+        /**
+         * Returns the shared object of the given class that was attached to the host with
+         * {@code RaftHostBuilder.attachment}, or an empty optional if there is none.
+         */
         <T> Optional<T> attachment(Class<T> type);
 
         /** Returns the time of the member's monotonic clock, in nanoseconds. */
@@ -103,10 +110,16 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
          */
         Executor blockingExecutor();
 
-        /** Requests that {@link #decide} be called soon if this member is the leader. Does not block. */
+        /**
+         * Asks the member to call {@link #decide} soon, so that the state machine can process pending work. Has no
+         * effect unless the member is the leader. Does not block.
+         */
         void wake();
 
-        /** Reports an attempt to {@link RequestObserver#onTaskAttempt}, and returns the attempt's trace or null. */
+        /**
+         * Notifies {@link RequestObserver#onTaskAttempt} that an attempt to run a background task is starting. Returns
+         * the trace to which the outcome must be reported, or null if the attempt is not traced.
+         */
         default RequestObserver.@Nullable Trace traceTask(String type, int attempt) {
             return null;
         }
@@ -129,7 +142,10 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
          */
         boolean isAdministration();
 
-        /** Sets the response, which the caller receives after the command for the current batch has been applied. */
+        /**
+         * Sets the response to this call. The client receives the response only after the state changes of the current
+         * batch of calls have been replicated and applied.
+         */
         void answer(R answer);
 
         /**
@@ -159,8 +175,8 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
         long term();
 
         /**
-         * Returns the wall-clock time at which this batch started. The time comes from the leader's clock, which is
-         * compared with the other members' clocks to guard against a wrong setting.
+         * Returns the wall-clock time at which the leader started to process this batch of requests. The time comes
+         * from the leader's clock, which is compared with the other members' clocks to guard against a wrong setting.
          */
         Instant now();
 
@@ -175,32 +191,38 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
             return 0;
         }
 
-        /** Returns true if this batch has used up its time budget, so that {@code decide} should return. */
+        /**
+         * Returns true if the time allowed for processing this batch of requests has run out. The state machine should
+         * then return from {@code decide}.
+         */
         boolean isOver();
 
         /**
-         * Returns true if timers and received messages must not run in this batch. This is the case if the group is a
-         * restored copy that is waiting for {@link EffectsControl#releasePublishers}, or if this member will transfer
-         * its leadership after the batch.
+         * Returns true if the state machine must not fire timers or process received messages in this batch. There are
+         * two possible reasons: this member is about to transfer its leadership, or the group was restored under
+         * another name and an operator has not yet called {@link EffectsControl#releasePublishers}.
          */
         boolean isHeld();
 
         /**
-         * Returns how many more bytes of outgoing events and messages the group can store. The command that
-         * {@code decide} returns must stay within this amount, because the framework does not check it.
+         * Returns the free space, in bytes, in the group's outbox, which holds events and messages until they are
+         * delivered. Returns 0 if the outbox is full.
+         *
+         * <p>Coracle does not enforce this limit. The state machine must stop adding events and messages to the current
+         * batch once they have used up this space.
          */
         long roomBytes();
 
         /**
          * Returns true if the backlog of received but unprocessed messages ({@link #receivedBytes}) has reached its
-         * limit. The state machine should then send new messages only as a result of processing a message from that
-         * backlog.
+         * limit. While that is the case, client calls and timers should not send messages. Processing a received
+         * message may still send new ones.
          */
         boolean hasReceivedTooMuch();
 
         /**
          * Returns the fraction of the group's replicas, from 0 to 1, whose state machines have responded to a liveness
-         * probe in the last few seconds. Calling this method is what triggers the probes.
+         * probe in the last few seconds. The leader sends these probes only on demand, when this method is called.
          */
         double respondingPart();
 
@@ -209,7 +231,8 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
          * rotates among the hosts every few seconds, so that such commands can crash only one host at a time. A result
          * of true also means that {@link #respondingPart} is up to date.
          *
-         * @deprecated Entities no longer schedule retries this way. Use {@link #respondingPart} alone.
+         * @deprecated The {@code coracle-entities} module no longer uses this rotation. Use {@link #respondingPart}
+         *     alone.
          */
         @Deprecated
         boolean isTimeForRisks();
@@ -233,7 +256,10 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
         /** Starts a transfer of the leadership to another voter. If the transfer fails, this member remains leader. */
         default void transferLeadership(long voter) {}
 
-        /** Fails the pending calls with the given reason. Clients retry those calls until their timeouts expire. */
+        /**
+         * Rejects the client calls that are still waiting to be processed, with the given reason. Clients retry those
+         * calls until their timeouts expire.
+         */
         default void deferCalls(String reason) {}
     }
 
@@ -242,8 +268,9 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
      * modules; applications do not need this type.
      *
      * @param timers the number of pending timers
-     * @param firstTimerMillis a time before which no timer is due, in milliseconds since the epoch, ignoring failed or
-     *     paused timers. Once this time has passed, the next command from {@code decide} must advance it
+     * @param firstTimerMillis a lower bound on the due time of the next timer, in milliseconds since the epoch. Failed
+     *     and paused timers are ignored. Once this time has passed, the next command from {@code decide} must raise the
+     *     bound
      * @param keys the number of stored idempotency keys
      * @param parked the number of failed or paused timers and messages, reported as {@link EffectsStatus#parked}
      * @param waitingMessages the number of received messages that have not run yet, reported as
@@ -262,7 +289,7 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
         /** The counts of a state machine that has no pending work. */
         public static final StoredWork NONE = new StoredWork(0, Long.MAX_VALUE, 0, 0, 0);
 
-        /** Creates the counts of a state machine that has no tasks. */
+        /** Creates an instance in which both counts of background tasks are 0. */
         public StoredWork(long timers, long firstTimerMillis, long keys, long parked, long waitingMessages) {
             this(timers, firstTimerMillis, keys, parked, waitingMessages, 0, 0);
         }
@@ -302,8 +329,8 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
     }
 
     /**
-     * Supplies the member's facilities. Called once, before the state machine is used. For Coracle's own modules;
-     * applications do not need this method.
+     * Gives the state machine access to its Raft member's services, such as a clock and an executor for blocking tasks.
+     * Called once, before the state machine is used. For Coracle's own modules; applications do not need this method.
      */
     default void setEnvironment(Environment environment) {}
 

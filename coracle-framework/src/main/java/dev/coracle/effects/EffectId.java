@@ -10,8 +10,8 @@ import java.util.regex.Pattern;
  *
  * @param term the term of the log entry whose command caused the effect
  * @param index the index of that log entry
- * @param position the sequence number of the effect within that command. It orders the command's events, and separately
- *     its messages to each recipient
+ * @param position the sequence number of the effect within that command. Positions are comparable only among the
+ *     command's events, or among its messages to the same recipient
  */
 public record EffectId(long term, long index, int position) implements Comparable<EffectId> {
     /** A sentinel ID that is less than the ID of any effect. */

@@ -24,7 +24,7 @@ public interface Effects<C> {
 
     /**
      * Returns the {@linkplain EntryInfo#time timestamp} of the current command's log entry, which is the same on all
-     * members. In a timer's command, the result is never earlier than the timer's due time.
+     * members. If a timer triggered the command, the result is never earlier than the timer's due time.
      */
     default Instant now() {
         return entry().time().orElse(Instant.EPOCH);
@@ -62,8 +62,9 @@ public interface Effects<C> {
     <T> void send(Recipient<T> recipient, T command);
 
     /**
-     * Returns the number of messages from earlier commands that the given recipient has not acknowledged yet. The
-     * number is the same on all members, so a command can use it to refuse new work while the recipient is unavailable.
+     * Returns the number of unacknowledged messages to the given recipient, excluding those sent by the current
+     * command. The number is the same on all members, so a command can use it to refuse new work while the recipient is
+     * unavailable.
      */
     long backlog(Recipient<?> recipient);
 }

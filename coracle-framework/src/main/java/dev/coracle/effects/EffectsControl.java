@@ -18,7 +18,8 @@ public interface EffectsControl {
     CompletableFuture<EffectsStatus> status();
 
     /**
-     * Lists the group's next timers in the order of their due times. The timers of entities are not included.
+     * Lists the group's next timers in the order of their due times. Timers that were scheduled by entities
+     * ({@code coracle-entities}) are not included.
      *
      * @param limit the maximum number of timers, from 1 to 1,000
      * @return a future that completes with the pending timers

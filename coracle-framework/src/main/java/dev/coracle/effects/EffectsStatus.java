@@ -25,11 +25,12 @@ import java.util.List;
  * @param refusedTimers the number of timer commands that the state machine has refused since this member started
  * @param gaps the disagreements between this group and its recipients about which messages have been delivered; empty
  *     on followers
- * @param parked the number of entity timers and messages that have failed or are paused, plus the tasks that were given
- *     up
+ * @param parked the number of entity timers and messages that have failed or are paused, plus the failed tasks that are
+ *     no longer retried
  * @param waitingMessages the number of received entity messages that have not run yet, including those queued behind a
  *     failed or paused message
- * @param tasks the number of entity tasks that are waiting or running. Tasks that were given up count as parked instead
+ * @param tasks the number of entity tasks that are waiting or running. Tasks that are no longer retried count as parked
+ *     instead
  * @param retryingTasks the number of those tasks that have failed at least once
  */
 public record EffectsStatus(
@@ -66,8 +67,8 @@ public record EffectsStatus(
      * @param age the time since the command that caused the oldest one
      * @param oldest the ID of the oldest event or message
      * @param newest the ID of the newest event or message
-     * @param problem why the last attempt failed, or a note that it is slow; empty if there is no problem, and on
-     *     followers
+     * @param problem why the last delivery attempt failed, or a note that delivery is slow. Empty if there is no
+     *     problem, and always empty on followers
      */
     public record Backlog(
             Kind kind, String name, long count, Duration age, EffectId oldest, EffectId newest, String problem) {}
@@ -79,7 +80,7 @@ public record EffectsStatus(
         gaps = List.copyOf(gaps);
     }
 
-    /** Creates a status without tasks. */
+    /** Creates a status in which both counts of background tasks are 0. */
     public EffectsStatus(
             boolean active,
             boolean publishersHeld,
@@ -115,8 +116,8 @@ public record EffectsStatus(
     }
 
     /**
-     * Creates a status with only the components that older members (data format level 7) report. The other components
-     * are false, zero or empty.
+     * Creates a status with only the components that older Coracle releases (data format version 7) report. The other
+     * components are false, zero or empty.
      */
     public EffectsStatus(
             boolean active,

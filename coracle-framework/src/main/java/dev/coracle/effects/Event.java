@@ -4,7 +4,8 @@ import java.time.Instant;
 
 /**
  * An emitted event with its metadata, as passed to a {@link Publisher}. Events are delivered at least once. A consumer
- * can detect duplicates by storing the greatest ID that it has seen for each source and topic.
+ * can detect duplicates by storing the greatest ID that it has seen for each combination of source (emitting group) and
+ * topic.
  *
  * @param source 16 hexadecimal digits that identify the emitting group. The source does not change when the group is
  *     restored under the same name

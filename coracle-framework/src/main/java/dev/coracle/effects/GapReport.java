@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The result of checking all groups in a cluster of hosts for {@linkplain Gap gaps} in the messages between them,
- * typically after a restore.
+ * The result of checking all groups of a cluster for {@linkplain Gap gaps}, typically after a restore. A gap is a
+ * disagreement between two groups about which messages have been delivered.
  */
 public final class GapReport {
     private final List<Gap> gaps;
@@ -38,15 +38,16 @@ public final class GapReport {
     }
 
     /**
-     * Returns the names of the groups that could not be checked completely, which are the keys of {@link #problems}.
+     * Returns the names of the groups that could not be checked completely for lost messages. These names are the keys
+     * of {@link #problems}.
      */
     public List<String> unanswered() {
         return List.copyOf(problems.keySet());
     }
 
     /**
-     * Returns true if any group has ever been deleted, or replaced by a restored copy. Groups that no longer exist
-     * cannot be checked. This report may therefore omit messages to or from them that a restore or recovery has lost.
+     * Returns true if any group has ever been deleted, or replaced by a restored copy. In that case, this report may be
+     * incomplete: a group that no longer exists cannot be checked for lost messages.
      */
     public boolean hasGoneGroups() {
         return hasGoneGroups;

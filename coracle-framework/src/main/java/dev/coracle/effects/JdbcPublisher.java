@@ -14,8 +14,8 @@ import javax.sql.DataSource;
 
 /**
  * A publisher that writes each event to a database exactly once, even while an old and a new leader are publishing
- * concurrently. It skips duplicates by storing the last event ID of each source in the same transaction as the
- * application's statements. The application creates one table for those IDs per topic:
+ * concurrently. It skips duplicates by storing the ID of the last event from each source (emitting group), in the same
+ * transaction as the application's statements. The application creates one table for those IDs per topic:
  *
  * <pre>{@code
  * CREATE TABLE payment_sources (source VARCHAR(16) NOT NULL PRIMARY KEY, last_id VARCHAR(100))
@@ -38,7 +38,7 @@ public final class JdbcPublisher<T> implements Publisher<T> {
          * Writes the events using the given connection. This method must propagate exceptions, and must not commit,
          * roll back or close the connection.
          *
-         * @param events one or more events from a single source, in order, none of which has been written before
+         * @param events one or more events that a single group emitted, in order, none of which has been written before
          */
         void write(Connection connection, List<Event<T>> events) throws SQLException;
     }

@@ -1,8 +1,8 @@
 package dev.coracle.effects;
 
 /**
- * Identifies the last event of a group that survived a restore or recovery. If a consumer received an event with a
- * greater ID from that group before the restore, the command that emitted that event has been lost.
+ * Identifies the last of a group's events to have survived a restore or recovery. If a consumer received an event with
+ * a greater ID from that group before the restore, the command that emitted that event has been lost.
  */
 public final class LastEvent {
     private final String source;
@@ -19,8 +19,8 @@ public final class LastEvent {
     }
 
     /**
-     * Returns the {@link Event#source} of the group's events before the restore. A group that is restored under another
-     * name gets a new source afterward.
+     * Returns the ID that identified the group in its events ({@link Event#source}) before the restore. A group that is
+     * restored under another name gets a new source afterward.
      */
     public String source() {
         return source;
@@ -42,16 +42,16 @@ public final class LastEvent {
     /**
      * Returns the index of the last log entry that was known to be committed when the group was restored or recovered.
      *
-     * <p>After a restore, this index is not lower than the index of {@link #id}. After a recovery it can be lower,
-     * because a recovery also keeps the surviving member's uncommitted entries. Before it failed, the old cluster may
-     * have committed different entries at those indexes, with a higher term. A consumer that received events or
-     * messages from those other entries will wrongly discard the ones from the kept entries as duplicates.
+     * <p>If this index is lower than the index of {@link #id}, consumers may miss events or messages from the entries
+     * in between. That is possible only after a recovery, which keeps the surviving member's uncommitted entries. The
+     * old cluster may have replaced those entries in a higher term. A consumer that has seen the higher IDs of the
+     * replacements then mistakes the recovered events or messages for duplicates.
      */
     public long committedIndex() {
         return committedIndex;
     }
 
-    /** Returns a description for operators of which events the restored state contains. */
+    /** Returns a human-readable text that says which events the restored state contains. */
     @Override
     public String toString() {
         return "source " + source + (group.isEmpty() ? "" : " (" + group + ")") + ": the state has its events up to "

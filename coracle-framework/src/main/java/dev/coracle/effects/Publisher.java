@@ -19,7 +19,7 @@ public interface Publisher<T> {
      * after a backoff. A new leader may also publish the events again, even while the old leader's batch is still in
      * flight.
      *
-     * @param events one or more events from a single source
+     * @param events one or more events that a single group emitted
      * @return a stage that completes when the external system has stored all of the events
      */
     CompletionStage<?> publish(List<Event<T>> events) throws Exception;

@@ -3,8 +3,9 @@ package dev.coracle.effects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A hosted {@link DecidingStateMachine} that records the schemas of its stored values in its own state, and checks the
- * application's types against those schemas. For Coracle's own modules; applications do not need this interface.
+ * A {@link DecidingStateMachine} on a host that detects incompatible changes to the application's classes. It records
+ * the schemas of its stored values in the replicated state, and compares the current classes with those schemas. For
+ * Coracle's own modules; applications do not need this interface.
  */
 public interface SchemaRecordingStateMachine {
     /**
@@ -13,63 +14,75 @@ public interface SchemaRecordingStateMachine {
      */
     interface SchemaStore {
         /**
-         * Returns the schema of the group type's {@code GroupType.namedCodec} codecs, as stored by an older Coracle
-         * release (format level 8 or lower). Returns null if the data directory has no such schema.
+         * Returns the schema that an older Coracle release (data format version 8 or lower) left in the data directory,
+         * or null if there is none. That schema describes the codecs declared with {@code GroupType.namedCodec}.
          */
         byte @Nullable [] legacyShape();
 
         /**
-         * Returns the bytes that were last passed to {@link #write}, even before a restart, or null if nothing was ever
-         * written. Returns an empty array if, after that write, the host has been started without a replica of this
-         * group type. The written bytes may be outdated in that case.
+         * Returns the serialized schemas that {@link #write} last stored, in this or an earlier run of the host, or
+         * null if none were ever stored.
+         *
+         * <p>Returns an empty array if the stored schemas may be outdated, because the host has since been started
+         * without a replica of this group type.
          */
         byte @Nullable [] read();
 
-        /** Replaces the stored bytes. If the file cannot be written, logs a warning and returns normally. */
+        /**
+         * Stores the given serialized schemas in the host's data directory, replacing the previous ones. If the file
+         * cannot be written, logs a warning and returns normally.
+         */
         void write(byte[] bytes);
 
         /**
-         * Returns true if the operator has used the {@code acceptCodecShape} setting to accept the changes to the
-         * application's types.
+         * Returns true if the operator has used the {@code acceptCodecShape} setting to accept incompatible changes to
+         * the classes that the application stores.
          */
         boolean isAccepted();
 
-        /** Returns the sentence that tells an operator how to accept the application's current types. */
+        /**
+         * Returns a sentence for error messages, which tells the operator how to start the host despite an incompatible
+         * schema change.
+         */
         String acceptAdvice();
 
-        /** Keeps the host from being ready for the given reason, or ends that state if the reason is empty. */
+        /** Marks the host as not ready to serve requests, for the given reason. An empty reason removes the mark. */
         void setUnreadyReason(String reason);
     }
 
     /**
-     * Returns a checksum of the application's types. The host derives from it the ID that an operator passes to
-     * {@code acceptCodecShape} to accept a schema change.
+     * Returns a checksum of the schemas of the classes that the application stores. The host uses the checksum to
+     * compute the ID that an operator passes to {@code acceptCodecShape} to accept a schema change.
      */
     int schemaChecksum();
 
-    /** Supplies the schemas in the host's data directory. Called once, before any schema check or query. */
+    /**
+     * Gives this state machine access to the schemas that are stored in the host's data directory. Called once, before
+     * any schema check or query.
+     */
     void setSchemaStore(SchemaStore store);
 
     /**
-     * Returns why the host must not start with the application's types, or the empty string if the host may start.
-     * Called on a state machine that is never opened.
+     * Checks at startup that the application's classes are compatible with the stored schemas. Returns the reason why
+     * the host must not start, or the empty string if it may. The host calls this method on a state machine instance
+     * that it never opens.
      *
-     * @param requiredLevel the format level that the cluster required when the host last ran
+     * @param requiredLevel the data format version that the cluster required when the host last ran
      */
     String startProblem(int requiredLevel);
 
     /**
-     * Returns why this replica cannot lead with the application's types, or the empty string if the replica can lead. A
-     * starting host is not ready while one of its replicas has such a problem. Called only when the replica has caught
-     * up, from any thread.
+     * Checks that the application's classes are compatible with the schemas in the replicated state. Returns the reason
+     * why this replica cannot act as leader, or the empty string if it can. After a start, the host does not become
+     * ready while one of its replicas has such a problem. Called only when the replica has caught up, from any thread.
      *
-     * @param requiredLevel the format level that the cluster requires
+     * @param requiredLevel the data format version that the cluster requires
      */
     String schemaProblem(int requiredLevel);
 
     /**
-     * Returns whether this state machine can serve queries. It cannot until the application's schemas have been
-     * recorded, so earlier queries must be retried.
+     * Returns whether this state machine can serve queries. The result is false until the schemas of the application's
+     * classes have been recorded in the replicated state. Queries that arrive before then must be retried.
      */
     boolean servesQueries();
 }

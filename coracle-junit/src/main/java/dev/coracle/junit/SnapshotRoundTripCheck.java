@@ -163,8 +163,8 @@ final class SnapshotRoundTripCheck<C, R extends @Nullable Object, S extends Stat
 
     /**
      * Compares a restored state machine with a reference instance that has applied the first {@code count} commands. It
-     * then applies each remaining command to both and compares them again. The later comparisons reveal lost internal
-     * data that the test's state function does not expose.
+     * then applies each remaining command to both and compares them again. This detects a snapshot that omits internal
+     * data, such as a counter, whose loss becomes visible only after further commands.
      */
     private void requireSameFrom(int count, S machine, TemporaryDiskStateMachines disks, String failure)
             throws Exception {

@@ -51,8 +51,8 @@ public final class StoreExtension
     private static final Duration LEASE_TTL = Duration.ofHours(1);
 
     /**
-     * All open stores: first the clients, and last the store that runs the member. Empty while the member is not
-     * running. Guarded by {@code this}.
+     * All open {@code Store} objects: the clients first, and then the one that runs the Raft member. Empty while the
+     * member is not running. Guarded by {@code this}.
      */
     private final Deque<Store> stores = new ArrayDeque<>();
 
@@ -76,7 +76,7 @@ public final class StoreExtension
     }
 
     /**
-     * Returns the {@code Store} that runs this extension's single cluster member, and starts it on the first call.
+     * Returns the {@code Store} that runs this extension's single cluster member. The first call starts the member.
      * Closing this store stops the member, so all clients lose access too.
      */
     public synchronized Store store() {

@@ -63,8 +63,8 @@ final class ClusterHealth {
         int majority = voters / 2 + 1;
         int running = countVoters(MemberReport::isRunning);
         if (!reachesMajority()) {
-            // This member reaches only a minority, so it cannot judge the cluster as a whole. List only the problems
-            // that the reachable members report about themselves.
+            // This member can reach only a minority of the cluster, so it cannot judge the cluster as a whole. List
+            // only the problems that the reachable members report about themselves.
             return new Verdict(
                     StatusSeverity.CRITICAL,
                     "No majority in reach",
@@ -88,8 +88,8 @@ final class ClusterHealth {
         if (working < majority) {
             return critical("Too few working voters", detail + " Requests may fail.");
         }
-        // The leader also reports how many voter failures the cluster can tolerate. Use the lower of the two numbers,
-        // because only the leader takes joint configurations and slow voters into account.
+        // Use the leader's own count of tolerable voter failures if it is lower than the count computed here. Only the
+        // leader takes joint configurations and slow voters into account.
         int byLeader = leader.vitals().toleratedFailures();
         int spare = byLeader < 0 ? working - majority : Math.min(working - majority, byLeader);
         String survives = survives(spare);
@@ -165,8 +165,9 @@ final class ClusterHealth {
     }
 
     /**
-     * Returns whether a problem that a host reports is only a warning from a working replica, for example about a
-     * failing publisher. The status page shows such a warning on the group, not on the host that happens to lead it.
+     * Returns whether a problem in a host's report is merely a warning about a group that still works, such as a
+     * warning about a failing event publisher. The status page shows such a warning on the group, not on the host that
+     * happens to lead it.
      */
     private static boolean isGroupWarning(String problem) {
         return (Phrase.REPLICA_WARNS.isIn(problem) || Phrase.MORE_REPLICAS_WARN.isIn(problem))

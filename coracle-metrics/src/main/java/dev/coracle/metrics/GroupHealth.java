@@ -109,7 +109,7 @@ final class GroupHealth {
         return answers.isEmpty() || answers.values().stream().anyMatch(status -> status.clusterId() != 0);
     }
 
-    /** Returns how many more of the group's hosts can fail without stopping it. */
+    /** Returns how many more host failures the group can tolerate. */
     int spare() {
         int spare = countVoters(Replica.LEADER, Replica.FOLLOWER) - majority();
         // If the leader reports that fewer failures can be tolerated, use its number, because the leader also accounts
@@ -186,8 +186,8 @@ final class GroupHealth {
     }
 
     /**
-     * Returns the problems and warnings of the group's replicas. Messages from the source and target of a replica move
-     * are omitted, because they are expected during the move.
+     * Returns the problems and warnings of the group's replicas. While a replica is being moved, the warnings of its
+     * old and new hosts are expected, and are therefore omitted.
      */
     List<String> notes() {
         List<String> notes = new ArrayList<>();
@@ -198,9 +198,9 @@ final class GroupHealth {
                                     ? status.unreadyReason()
                                     : String.join(". ", status.warnings()));
             boolean inTransit = move != null && !voters.contains(host) && status.state() != GroupStatus.State.STOPPED;
-            // Also suppress the warning of a new replica that is merely waiting to be promoted to voter. Assume that
-            // the replica belongs to a move, even if the placement status shows none. A short move may never appear
-            // there.
+            // If a replica's only warning is that it awaits promotion to voter, assume that it is being moved to this
+            // host, and hide the warning. The list of running moves cannot confirm this, because a short move may never
+            // appear in that list.
             boolean arrives = wanted > 0 && status.warnings().size() == 1 && Phrase.AWAITS_VOTE.isIn(text);
             if (!text.isEmpty() && !inTransit && !arrives) {
                 notes.add("node " + host + ": " + text);

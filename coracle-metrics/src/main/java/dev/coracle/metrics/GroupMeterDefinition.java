@@ -11,9 +11,11 @@ import java.util.function.ToDoubleFunction;
 record GroupMeterDefinition(Kind kind, String name, String description, ToDoubleFunction<RaftStatus> value) {
     /** The kind of a meter, which determines how the values of several groups are combined. */
     enum Kind {
-        /** A count of events, which restarts at 0 whenever the replica starts. */
+        /** A counter that restarts at 0 whenever the replica starts. */
         EVENTS,
-        /** A log index, which may temporarily decrease while a restarted replica replays its log. */
+        /**
+         * A meter whose value is a log index. It may temporarily decrease while a restarted replica replays its log.
+         */
         INDEX,
         /** A gauge for which a host reports the sum over its groups. */
         AMOUNT,

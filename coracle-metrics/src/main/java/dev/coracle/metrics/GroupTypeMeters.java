@@ -32,7 +32,7 @@ final class GroupTypeMeters {
      */
     private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** A gauge that counts groups. */
+    /** The definition of a gauge that counts the groups that meet a condition. */
     private record Count(String name, String description, Predicate<Group> condition) {}
 
     private static final List<Count> COUNTS = List.of(

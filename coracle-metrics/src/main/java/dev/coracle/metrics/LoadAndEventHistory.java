@@ -33,7 +33,7 @@ final class LoadAndEventHistory {
     private final long[] commitMicros = new long[SECONDS + 1];
     private final Deque<Event> events = new ArrayDeque<>();
 
-    /** The latest second whose slot in the ring buffers has been cleared. */
+    /** The second at which the ring buffers of per-second load were last advanced, on the monotonic clock. */
     private long present = second();
 
     private static long second() {

@@ -73,9 +73,9 @@ final class MemberEventRecorder {
     }
 
     /**
-     * Records which members are unresponsive according to the given status reports. Collecting the reports can take
-     * seconds, so they may be outdated. They are ignored if {@link #changes} differs from {@code changesBefore}, its
-     * value before the reports were collected.
+     * Records which members are unresponsive according to the given status reports. The reports are ignored as outdated
+     * if another change was recorded while they were being collected. To detect that, the caller passes the earlier
+     * value of the {@link #changes} counter.
      */
     synchronized void reported(List<MemberReport> reports, long changesBefore) {
         if (changes == changesBefore) {

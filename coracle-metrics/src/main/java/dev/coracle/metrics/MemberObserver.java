@@ -71,14 +71,14 @@ public final class MemberObserver implements StorageObserver, RaftListener {
 
     void observeHost() {
         onHost = true;
-        // Remove the leader changes from the status page's history. On a host, they concern only the internal root
-        // group, not the application's groups.
+        // Remove the leader changes from the status page's history. On a host, they concern only the internal Raft
+        // group that all hosts form, not the application's groups.
         history.forget(event -> event.text().endsWith(LEADS) || event.text().equals(NO_LEADER));
     }
 
     /**
-     * Returns the cache of the given host's replica placement. The status page and the meters share one cache, so that
-     * each replica move is recorded as an event only once.
+     * Returns the cache that holds the assignment of replicas to hosts, as the given host reports it. The status page
+     * and the meters share one cache, so that each replica move is recorded as an event only once.
      */
     synchronized ReplicaPlacementCache placementOf(RaftHost observed) {
         if (placement == null || !observed.equals(host)) {
@@ -210,7 +210,8 @@ public final class MemberObserver implements StorageObserver, RaftListener {
 
     @Override
     public void onPeerSilent(long peer, boolean silent) {
-        // On a host, ignore an unresponsive peer. The peer is only one replica, and its host may be healthy.
+        // On a host, do not record an event for an unresponsive peer. There, a peer is a single group's replica, and
+        // the process that runs it may be healthy.
         if (!onHost) {
             memberEvents.observed(peer, silent);
         }

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 
 /**
  * An adapter that lets the monitoring code treat a standalone member and a host alike. A host is presented as a member
- * of the cluster of hosts.
+ * of the internal Raft group that all hosts form.
  */
 record MonitoredMemberOrHost(
         LongSupplier id,

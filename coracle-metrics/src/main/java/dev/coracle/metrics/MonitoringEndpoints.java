@@ -131,8 +131,8 @@ public final class MonitoringEndpoints {
         if (now == null) {
             return member.hasStopped() ? live() : text(503, "the member does not take part yet, or hangs");
         }
-        // Report a missing leader only if the member is also not ready. A host can be ready while the cluster of hosts
-        // has no leader, because its groups can still serve requests.
+        // Report a missing leader only if the member is also not ready. A host can be ready while the hosts' internal
+        // Raft group has no leader, because the application's groups can still serve requests.
         if (now.leader() == 0 && !now.isReady()) {
             return text(503, "the member knows no leader");
         }

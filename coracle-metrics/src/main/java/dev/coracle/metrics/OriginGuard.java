@@ -58,7 +58,8 @@ public final class OriginGuard {
         if (hosts == null) {
             return false;
         }
-        // Use the first host, since each further proxy appends to the list.
+        // Use the first host name in the header, which is the one that the browser requested. Each further proxy
+        // appends a name.
         String host = hosts.split(",", 2)[0].strip();
         return origin.equalsIgnoreCase("http://" + host.replaceFirst(":80$", ""))
                 || origin.equalsIgnoreCase("https://" + host.replaceFirst(":443$", ""));

@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The meters for the placement of replicas on hosts. Only the host that leads the cluster of hosts reports nonzero
+ * The meters for the placement of replicas on hosts. Only the leader of the hosts' internal Raft group reports nonzero
  * values, so summing a meter over all hosts gives the value for the cluster. This class is thread-safe.
  */
 final class PlacementMeters {
@@ -83,8 +83,9 @@ final class PlacementMeters {
         if (nanoTime.getAsLong() - sampledNanos >= FRESH_NANOS) {
             sample = null;
             if (leads.getAsBoolean()) {
-                // Wait briefly for a fresh placement status. If none arrives in time, use the status that the previous
-                // scrape requested. The wait always times out while a host is unresponsive.
+                // Wait briefly for the current assignment of replicas to hosts. After a timeout, fall back to the
+                // result that was fetched for the previous metrics scrape. The wait always times out while any host is
+                // unresponsive.
                 MemberStatusCache.await(
                         placement.refresh(MemberStatusCache.PATIENCE_NANOS), MemberStatusCache.PATIENCE_NANOS);
                 sample = placement.get();

@@ -69,7 +69,7 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
     /**
      * Creates metrics for a host. Log and election metrics are summed over the groups of each type, and tagged with
      * {@code type}. Additional gauges count the groups in each state. All other metrics describe the host as a member
-     * of the cluster of hosts.
+     * of the internal Raft group that all hosts form.
      *
      * @param observer the observer that was passed to the host's builder
      */
@@ -82,8 +82,8 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
      * registry.
      *
      * @param observer the observer that was passed to the host's builder
-     * @param tags the tags for all meters; on per-type meters, the group type replaces the value of any {@code type}
-     *     tag
+     * @param tags the tags for all meters. Meters that are reported per group type overwrite a tag named {@code type}
+     *     with the group type's name
      */
     public RaftMetrics(RaftHost host, MemberObserver observer, Iterable<Tag> tags) {
         this.member = MonitoredMemberOrHost.of(host);

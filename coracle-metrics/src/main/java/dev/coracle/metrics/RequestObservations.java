@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * observation handler that blocks there does not delay any request. If that thread falls 10,000 tasks behind, new
  * requests are not observed until it catches up.
  *
- * <p>Each attempt at an entity's task is an observation named {@code coracle.task}, which starts and stops on the thread
- * of the task's handler.
+ * <p>Each attempt to run an entity's background task is an observation named {@code coracle.task}, which starts and
+ * stops on the thread of the task's handler.
  */
 public final class RequestObservations implements RequestObserver {
     private static final String OUTCOME = "coracle.outcome";
@@ -93,7 +93,8 @@ public final class RequestObservations implements RequestObserver {
                 .highCardinalityKeyValue("coracle.group", group)
                 .highCardinalityKeyValue("coracle.attempt", Integer.toString(attempt))
                 .start();
-        // Make the observation current on the handler's thread, so that the handler's own calls become its children.
+        // Open the observation's scope on the task handler's thread, so that spans started by the handler become
+        // children of the task's span.
         return new RunningTask(observation, observation.openScope());
     }
 

@@ -6,8 +6,8 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
 
 /**
- * Reports the disk usage, memory usage and write stalls of all entity shards and RocksDB state machines of this process.
- * Requires {@code coracle-rocksdb}, which {@code coracle-entities} includes.
+ * Reports the disk usage, memory usage and write stalls of all RocksDB state machines in this process, including those
+ * that store entities. Requires {@code coracle-rocksdb}, which {@code coracle-entities} includes.
  */
 public final class RocksDbMetrics implements MeterBinder {
     /**

@@ -36,8 +36,9 @@ import org.jspecify.annotations.Nullable;
  * {@code promote}, {@code demote} or {@code remove}</td></tr>
  * </table>
  *
- * <p>A host's page also shows all groups. Its actions are {@code drain}, {@code remove}, and {@code balance} with the
- * host's own ID. {@code GET /groups/{name}} returns one group as JSON.
+ * <p>A host's page also shows all groups. Its actions are {@code drain}, {@code remove} and {@code balance}. For
+ * {@code balance}, the path must contain the ID of the host that serves the page. {@code GET /groups/{name}} returns
+ * one group as JSON.
  *
  * <p>{@link StoreStatusPage} creates the page for a store, which also shows its locks.
  *
@@ -57,8 +58,8 @@ public final class StatusPage {
     private static final Pattern ACTION = Pattern.compile("/cluster/(\\d{1,20})/([a-z]+)");
 
     /**
-     * The maximum time that the status page waits for the replica placement. That request can be slow, because it needs
-     * a majority of the hosts.
+     * The maximum time that the status page waits for the assignment of replicas to hosts. Fetching it can be slow,
+     * because it needs a majority of the hosts.
      */
     private static final long PLACEMENT_NANOS = TimeUnit.MILLISECONDS.toNanos(1500);
 
@@ -240,8 +241,8 @@ public final class StatusPage {
      * Handles a {@code POST} request, and returns a future for the response.
      *
      * @param fetchSite the value of the request's {@code Sec-Fetch-Site} header, or null
-     * @deprecated Browsers do not send that header over plain HTTP, which leaves the page open to cross-site requests.
-     *     Use {@link #answer}.
+     * @deprecated Browsers do not send {@code Sec-Fetch-Site} over plain HTTP, which leaves the page open to cross-site
+     *     requests. Use {@link #answer}.
      */
     @Deprecated
     // Callers should not inline this deprecated method. They should call answer() with all the request's headers.

@@ -5,8 +5,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store's section of a {@link StatusPage}. The page depends only on this interface, so that it works without
- * {@code coracle-store}.
+ * The key-value store's section of a {@link StatusPage}. The page depends only on this interface, so that it works
+ * without {@code coracle-store}.
  */
 interface StatusPageSection {
     /**

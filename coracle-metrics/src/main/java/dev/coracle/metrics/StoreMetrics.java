@@ -68,8 +68,9 @@ public final class StoreMetrics implements MeterBinder, AutoCloseable {
                                         + " Another process may have had the lock while this one still worked.")
                         .tags(tags)
                         .register(registry));
-        // Register the size meters if this process stores a copy of the data. On a host, member() is empty until the
-        // replica has started, so also check capacity(), which is present from the beginning.
+        // Register the meters for the store's size only if this process holds a replica. Checking member() is not
+        // enough: on a host it is empty until the replica has started, whereas capacity() is present from the
+        // beginning.
         if (store.member().isPresent() || store.capacity().isPresent()) {
             bindSize(registry);
             bindCapacity(registry);

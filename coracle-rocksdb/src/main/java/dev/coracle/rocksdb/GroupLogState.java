@@ -21,8 +21,8 @@ final class GroupLogState {
     History history;
 
     /**
-     * The previous sequence of log entries, which is kept until the snapshot received from the leader is committed, so
-     * that a crash can roll back to it. Null if no such snapshot is pending.
+     * The log entries that a snapshot from the leader is replacing, or null if there is no such snapshot. They are kept
+     * until the snapshot is committed, because recovery from a crash before then must return to them.
      */
     @Nullable
     History interrupted;
@@ -35,8 +35,8 @@ final class GroupLogState {
     long durableCommit;
 
     /**
-     * The ID of the sequence of log entries that readers must use. It changes only after the new sequence has been
-     * written to the database.
+     * The ID of the entry sequence ({@code History}) that other threads read from. When a snapshot from the leader
+     * starts a new sequence, this field changes only after that sequence has been written to the database.
      */
     volatile long readableHistory;
 

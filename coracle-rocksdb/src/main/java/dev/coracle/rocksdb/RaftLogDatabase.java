@@ -108,7 +108,8 @@ final class RaftLogDatabase implements AutoCloseable {
 
     private static Options options(RocksDbOptions settings, LRUCache cache) {
         return tracked()
-                // Opening must recover all synced data or fail. Only the last record may be truncated.
+                // Fail to open the database unless all synced data can be recovered. Tolerate only an incomplete last
+                // record in the write-ahead log.
                 .setWalRecoveryMode(WALRecoveryMode.TolerateCorruptedTailRecords)
                 .setParanoidChecks(true)
                 // Flush the recovered data when the database opens. After a process crash, that data may exist only in
@@ -174,8 +175,8 @@ final class RaftLogDatabase implements AutoCloseable {
     private static void create(Disk disk, Path directory, RocksDbOptions settings)
             throws IOException, StorageException {
         Path building = directory.resolve(BUILDING);
-        // The file CURRENT is moved out of the temporary subdirectory last. If CURRENT is still in that subdirectory,
-        // an earlier attempt to create the database was interrupted, and its files may be deleted.
+        // Detect an interrupted attempt to create the database, whose files may be deleted. Creation ends by moving the
+        // file CURRENT out of the temporary subdirectory, so it was interrupted if the file is still there.
         boolean unfinished = disk.exists(building.resolve(CURRENT));
         for (String name : Directories.contents(disk, directory)) {
             if (directory.resolve(name).equals(building)) {

@@ -12,8 +12,8 @@ final class RocksDbErrorClassifier {
 
     /**
      * Returns whether a RocksDB error means that the disk is full. The status {@code Incomplete} is treated as a full
-     * disk too. It means that the write was stalled by a failed flush or compaction that RocksDB will retry, which on a
-     * local file system happens for lack of space.
+     * disk too. It means that writes are stalled until RocksDB retries a failed flush or compaction. On a local file
+     * system, the cause of such a failure is lack of space.
      */
     static boolean isDiskFull(RocksDBException e) {
         return hasCode(e, Status.Code.Incomplete)

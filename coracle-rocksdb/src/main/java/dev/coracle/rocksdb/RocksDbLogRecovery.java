@@ -116,8 +116,8 @@ final class RocksDbLogRecovery {
     }
 
     /**
-     * Adds to {@code firsts} the first entry of each term that begins after the entry {@code from} and no later than
-     * the entry {@code to}. Terms never decrease along the log, so a binary search finds these entries.
+     * Finds the log entries at which a new term begins, between {@code from} (exclusive) and {@code to} (inclusive),
+     * and adds them to {@code firsts}. Terms never decrease along the log, so a binary search finds these entries.
      */
     private void addFirsts(long group, long history, EntryId from, EntryId to, List<EntryId> firsts)
             throws StorageException {

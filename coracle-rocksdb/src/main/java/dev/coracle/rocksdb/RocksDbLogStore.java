@@ -47,7 +47,10 @@ import org.rocksdb.WriteBatch;
  * {@code sync} always waits for the disk while the log contains a snapshot that is not yet committed.
  */
 public final class RocksDbLogStore implements LogStore {
-    /** An upper bound on a batch record's size, excluding the entry's data and context. */
+    /**
+     * An upper bound on the bytes that a log entry adds to a RocksDB write batch, apart from its data and context
+     * fields.
+     */
     private static final int OVERHEAD_BYTES = 128;
 
     private static final int SCRATCH_BYTES = 16 << 10;
@@ -509,8 +512,8 @@ public final class RocksDbLogStore implements LogStore {
     }
 
     /**
-     * {@inheritDoc} RocksDB's own background threads maintain the files, so the returned agent only measures the free
-     * disk space.
+     * {@inheritDoc} RocksDB's own background threads maintain the files, so the returned background task only measures
+     * the free disk space.
      */
     @Override
     public Agent housekeeping() {

@@ -1,16 +1,17 @@
 package dev.coracle.rocksdb;
 
 /**
- * Configures and reports the native memory and the background threads that all entity shards and
- * {@link RocksDbStateMachine}s of this process share. Call the setters before the first host or member starts. These
- * settings do not cover the memory of a {@link RocksDbLogStore}, which is configured with {@link RocksDbOptions}.
+ * Configures and reports the native memory and the background threads that are shared by all
+ * {@link RocksDbStateMachine}s in this process, including those that store entities. Call the setters before the first
+ * host or member starts. These settings do not cover the memory of a {@link RocksDbLogStore}, which is configured with
+ * {@link RocksDbOptions}.
  */
 public final class RocksDbResources {
     private RocksDbResources() {}
 
     /**
-     * Sets the budget for the block cache and the write buffers together. The default is 96 MiB. Write buffers are flushed
-     * when they take about 40% of the budget.
+     * Sets the total memory budget, in bytes, for RocksDB's block cache and write buffers. The default is 96 MiB. Write
+     * buffers are flushed when they take about 40% of the budget.
      *
      * @throws IllegalArgumentException if the budget is less than 32 MiB
      * @throws IllegalStateException if a database is already open with another budget
@@ -36,12 +37,12 @@ public final class RocksDbResources {
         StateMachineDatabase.backgroundThreads = threads;
     }
 
-    /** Returns the budget for the block cache and the write buffers together. */
+    /** Returns the total memory budget, in bytes, for RocksDB's block cache and write buffers. */
     public static long memoryBytes() {
         return SharedRocksDbMemory.budget();
     }
 
-    /** Returns the used part of the memory budget, including the write buffers. */
+    /** Returns how many bytes of the memory budget are in use by the block cache and the write buffers. */
     public static long cacheBytes() {
         return SharedRocksDbMemory.usedBytes();
     }

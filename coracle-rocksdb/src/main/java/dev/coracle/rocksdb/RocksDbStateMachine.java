@@ -55,8 +55,8 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     private @Nullable StorageException loadFailure;
 
     /**
-     * The thread that is applying a command, or null. The field need not be volatile, because a thread only checks
-     * whether the field refers to that thread itself, and a thread always sees its own writes.
+     * The thread that is applying a command, or null. The field need not be volatile, because it is only compared with
+     * the current thread, and a thread always sees its own writes.
      */
     private @Nullable Thread applying;
 
@@ -73,12 +73,13 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         void addTo(WriteBatch batch) throws RocksDBException;
     }
 
-    /** A callback that serializes the rows of a pinned (point-in-time) state. */
+    /** A callback that serializes the key-value pairs (rows) in a point-in-time view of the database. */
     @FunctionalInterface
     public interface RowWriter {
         /**
-         * Writes the rows to the stream. The iterator is positioned at the first row. An implementation must read only
-         * from the iterator, because the state machine may have changed since the view was created.
+         * Writes the database's key-value pairs to the stream. The iterator is positioned at the first pair. An
+         * implementation must read only from the iterator, because the state machine may have changed since the
+         * iterator was created.
          */
         void write(RocksIterator rows, DataOutputStream out) throws IOException;
     }
@@ -140,9 +141,9 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     /**
      * {@inheritDoc}
      *
-     * <p>If a database operation fails during the command, this implementation rethrows that failure even if the
-     * subclass has caught it. A subclass that overrides this overload loses that safeguard, so it must let every
-     * {@link UncheckedIOException} propagate.
+     * <p>If a database operation fails during the command, this implementation rethrows that failure, even if the
+     * subclass's own code has caught it. A subclass that overrides this overload loses that safeguard, so it must let
+     * every {@link UncheckedIOException} propagate.
      */
     @Override
     public R apply(C command, EntryInfo entry) {
@@ -161,8 +162,9 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     }
 
     /**
-     * Applies a command, with the entry's {@code Effects} if the subclass implements {@link ActiveStateMachine}. That
-     * interface's default {@code apply(command, entry)} does the same, but never runs, because this class overrides it.
+     * Applies a command, and passes the entry's {@code Effects} along if the subclass implements
+     * {@link ActiveStateMachine}. This repeats the logic of that interface's default {@code apply(command, entry)},
+     * which this class overrides.
      */
     // The cast is safe, because the entry's Effects object uses this machine's command type.
     @SuppressWarnings("unchecked")
@@ -210,8 +212,8 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     }
 
     /**
-     * Passes the keys from {@code first} on and their values to the visitor, in ascending order, until the visitor
-     * returns false.
+     * Passes key-value pairs to the visitor in ascending key order, starting at or after the key {@code first}. The
+     * scan stops when the visitor returns false.
      */
     protected final synchronized void scan(byte[] first, BiPredicate<byte[], byte[]> visitor) {
         try (RocksIterator rows = opened().newScan()) {
@@ -238,8 +240,10 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     }
 
     /**
-     * Returns a point-in-time view of the rows, which the given writer serializes, for use in {@link #digest} or
-     * {@link #snapshot}. Closing the state machine also closes the view.
+     * Captures the database's current contents as a view that later writes do not affect. Use this method to implement
+     * {@link #digest} or {@link #snapshot}. The view is closed at the latest when the state machine closes.
+     *
+     * @param writer serializes the captured keys and values; it is called later, when the view is written to a stream
      */
     protected final synchronized PinnedState pin(RowWriter writer) {
         Pin pin = new Pin(opened(), writer);

@@ -27,8 +27,8 @@ final class SharedRocksDbMemory {
     static final long BLOCK_BYTES = 32 << 10;
 
     /**
-     * The open databases. Each is mapped to the number of the last {@link #balance} call at which its write buffer was
-     * empty or was flushed, from which the buffer's age is computed.
+     * The open databases, each mapped to the time at which its write buffer was last empty or flushed. Time is counted
+     * in calls of {@link #balance}, which prefers to flush older buffers.
      */
     private static final Map<StateMachineDatabase, Long> EMPTIED = new LinkedHashMap<>();
 
@@ -147,8 +147,8 @@ final class SharedRocksDbMemory {
         held.sort(Comparator.comparingDouble(one -> -(double) one.bytes * one.rounds));
         for (int i = 0; excess > 0; i++) {
             Held next = held.get(i);
-            // Reset the buffer's age only if the flush has started. If the database was too busy to flush, its buffer
-            // stays old, and so is among the first to be tried next time.
+            // Mark the write buffer as emptied only if the flush has started. A buffer that could not be flushed then
+            // keeps its high priority for the next attempt.
             if (next.database.maybeFlush()) {
                 EMPTIED.put(next.database, round);
             }

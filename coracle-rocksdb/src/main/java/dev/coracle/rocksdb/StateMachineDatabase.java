@@ -39,7 +39,10 @@ final class StateMachineDatabase {
     /** The approximate buffer space that a write takes besides its keys and values. */
     private static final long OVERHEAD_BYTES = 64;
 
-    /** The minimum size of each of the process's thread pools for flushes and compactions. */
+    /**
+     * The minimum number of threads in each of RocksDB's two process-wide pools, one for flushes and one for
+     * compactions.
+     */
     static volatile int backgroundThreads = 1;
 
     final Path directory;
@@ -51,9 +54,8 @@ final class StateMachineDatabase {
     private final ReadOptions uncached = new ReadOptions().setFillCache(false);
 
     /**
-     * The lock that is held during each write. Another state machine may flush this database to free shared memory, and
-     * skips the flush if the lock is taken. Otherwise a stalled write here would block the flush, and with it the other
-     * state machine.
+     * The lock that is held during each write. Another state machine's thread may try to flush this database to free
+     * shared memory. That thread skips the flush if the lock is taken, so that a stalled write here cannot block it.
      */
     private final Lock writing = new ReentrantLock();
 

@@ -22,8 +22,8 @@ final class CodecResolver {
     private final String advice;
 
     /**
-     * Creates a codec lookup for a generic type whose first two type arguments are the command type and the result
-     * type.
+     * Creates a resolver for a generic type such as {@code StateMachine<C, R>}. The first two type arguments must be
+     * the command type and the result type.
      *
      * @param owner the name of the class or injection point that has the generic type, for error messages
      * @param advice the remedy to suggest in the error message if a type argument cannot be resolved
@@ -116,9 +116,9 @@ final class CodecResolver {
     }
 
     /**
-     * Throws if the application has any bean of the class {@code kind}. Called when no such bean matches the state
-     * machine's command type, so any that exists was declared for the wrong type. Ignoring it would hide the mistake
-     * until an upgrade or an outage.
+     * Throws if the application has declared a bean of the given class for the wrong command type. The caller has found
+     * no bean for the right command type, so any bean of that class is a mistake. If ignored, the mistake would stay
+     * hidden until an upgrade or an outage.
      */
     private void refuseOthers(Class<?> kind) {
         String[] names = beans.getBeanNamesForType(kind);
@@ -133,7 +133,7 @@ final class CodecResolver {
      *
      * @param parameter the type's position among the type parameters of {@link StateMachine}: 0 for commands, 1 for
      *     results
-     * @param nullable whether to wrap a built-in codec so that it supports null, which commands often return
+     * @param nullable whether to wrap a built-in codec so that it supports null, a common result of commands
      */
     @SuppressWarnings("unchecked") // The bean was looked up by its generic type, so the cast is safe.
     private Codec<Object> find(int parameter, String role, boolean nullable) {

@@ -33,7 +33,8 @@ class EntitiesAutoConfiguration {
         return new EntitiesBeanRegistrar(environment);
     }
 
-    // An application that builds its own RaftHost can inject this bean as its EntityHost.Container.
+    // This bean supplies Spring beans to entities. An application that builds its own RaftHost can inject it and pass
+    // it to EntityHost.container().
     @Bean(EntityBeanContainer.BEAN_NAME)
     @ConditionalOnBean(RaftHost.class)
     EntityBeanContainer coracleEntityBeanContainer(ConfigurableApplicationContext context) {

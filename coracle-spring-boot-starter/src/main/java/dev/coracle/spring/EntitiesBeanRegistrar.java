@@ -22,9 +22,8 @@ record EntitiesBeanRegistrar(Environment environment) implements BeanFactoryPost
 
     @Override
     public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {
-        // First find all entity types for which the application has no Entities bean, and only then register beans.
-        // Otherwise, the bean registered for one type would be mistaken for the application's own bean for another type
-        // with the same state class.
+        // Collect the entity types that lack an Entities bean before registering any bean. Two entity types can share a
+        // state class, and a bean just registered for the first would make the second appear to have one already.
         List<String> types = Stream.of(beans.getBeanNamesForType(EntityType.class, true, false))
                 .filter(name -> !hasOwnEntities(name, beans))
                 .toList();

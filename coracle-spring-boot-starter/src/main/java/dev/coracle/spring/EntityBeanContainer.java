@@ -24,9 +24,9 @@ import org.springframework.core.Ordered;
  * Supplies Spring beans to entities, as services and task handlers. Spring does not see those beans as dependencies of
  * the host, so they may themselves depend on the host.
  *
- * <p>A shard's thread never creates a singleton, because the bean's initialization may be slow or may wait for that
- * shard. While the application context is starting, only fully initialized singletons are available. Afterward, a lazy
- * bean is created on a background thread.
+ * <p>The thread that runs entity commands never creates a singleton, because the bean's initialization may be slow or
+ * may itself wait for an entity command. While the application context is starting, only fully initialized singletons
+ * are available. Afterward, a lazy bean is created on a background thread.
  */
 final class EntityBeanContainer
         implements EntityHost.Container,
@@ -43,8 +43,8 @@ final class EntityBeanContainer
     private final Map<Class<?>, Object> singletons = new ConcurrentHashMap<>();
 
     /**
-     * The background bean lookups, by type. A lookup starts when a command first asks for a type that has no fully
-     * initialized singleton.
+     * The background bean lookups, by type. A lookup starts when an entity command first asks for a service type that
+     * has no fully initialized singleton.
      */
     private final Map<Class<?>, CompletableFuture<?>> firstLookups = new ConcurrentHashMap<>();
 
@@ -121,8 +121,8 @@ final class EntityBeanContainer
         }
         CompletableFuture<?> first = firstLookups.get(type);
         if (first != null && first.isCompletedExceptionally()) {
-            // The background lookup failed. Throw its exception to this command, and let the next command retry the
-            // lookup.
+            // The background lookup of the bean failed. Fail the current entity command with that exception, and let
+            // the next command retry the lookup.
             firstLookups.remove(type, first);
             first.join();
         }

@@ -10,11 +10,11 @@ import org.springframework.web.bind.annotation.ControllerAdvice;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 
 /**
- * Extends {@link RaftExceptionAdvice} so that it also turns entity refusals and invalid entity keys into HTTP error
- * responses.
+ * Extends {@link RaftExceptionAdvice} so that it also turns commands that an entity has refused, and invalid entity
+ * keys, into HTTP error responses.
  *
- * <p>This class is registered instead of its superclass. As a second, separate advice it would need a higher
- * precedence, and would then run before the application's own exception handlers.
+ * <p>This class is registered instead of its superclass. If both were registered, this one would need a higher
+ * precedence, and would then also run before the application's own exception handlers.
  */
 @ControllerAdvice
 final class EntityExceptionAdvice extends RaftExceptionAdvice {
@@ -40,7 +40,10 @@ final class EntityExceptionAdvice extends RaftExceptionAdvice {
         return problem;
     }
 
-    /** Handles a {@link Refusal} that the controller or a command's constructor has thrown. */
+    /**
+     * Builds the HTTP response for a {@link Refusal} that was thrown locally, by the controller or by a command's
+     * constructor.
+     */
     @ExceptionHandler(Refusal.class)
     ResponseEntity<ProblemDetail> answerRefusal(Exception thrown, Refusal refusal) throws Exception {
         return unlessWrapped(thrown, refusal, problemOf(refusal));

@@ -9,8 +9,8 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.core.env.Environment;
 
 /**
- * Holds the group types of the {@code EntityType} beans, for use by classes that must load without the
- * {@code coracle-entities} module.
+ * Holds the group types of the {@code EntityType} beans. Other classes use this record instead of those beans, so that
+ * they can be loaded without the optional {@code coracle-entities} module.
  */
 record EntityGroupTypes(List<GroupType<?, ?, ?>> types, Consumer<RaftHostBuilder> serviceRegistration) {
     static final String TYPE_CLASS = "dev.coracle.entities.EntityType";

@@ -29,7 +29,7 @@ import org.springframework.http.ResponseEntity;
 
 /**
  * Auto-configuration for a {@link RaftHost}'s health indicator, probes, metrics and status page. If the host runs the
- * application's state machine bean, these beans replace the ones that would monitor only that state machine's replica.
+ * application's state machine bean, the whole host is monitored instead of only that state machine's replica.
  */
 @AutoConfiguration(after = RaftHostAutoConfiguration.class, before = RaftActuatorAutoConfiguration.class)
 @Conditional(RaftHostAutoConfiguration.Requested.class)
@@ -98,7 +98,7 @@ class HostActuatorAutoConfiguration {
         /**
          * Returns the metric tags for a process that runs both a host and a separate store member. Prometheus requires
          * all meters with the same name to have the same tag keys. Some host meters have a {@code type} tag, so this
-         * method adds an empty one.
+         * method adds an empty {@code type} tag for all other meters.
          */
         static Tags tagsOf(ConfigurableRaftGroup group) {
             return RaftActuatorAutoConfiguration.Metrics.tagsOf(group).and("type", "");

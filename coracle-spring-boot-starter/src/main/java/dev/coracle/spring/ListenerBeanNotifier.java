@@ -27,9 +27,9 @@ import org.springframework.core.annotation.AnnotationAwareOrderComparator;
 /**
  * Forwards the Raft member's notifications to the application's {@link RaftListener} beans.
  *
- * <p>The listener beans are created before the member, unless one of them depends on the member. Notifications are
- * delayed for a short time until all beans exist. If a listener has to be called before that, any Spring events that it
- * publishes are replayed to the {@code @EventListener} methods once Spring has registered them.
+ * <p>The listener beans are created before the member, unless one of them depends on the member. Notifications wait
+ * until all beans exist, but only for a short time. A listener may therefore run, and publish Spring events, before
+ * Spring has registered the {@code @EventListener} methods. Those events are replayed later.
  */
 final class ListenerBeanNotifier implements SmartInitializingSingleton, DisposableBean {
     /**

@@ -18,7 +18,8 @@ import org.springframework.core.env.Environment;
  * application.
  *
  * <p>A member that was closed normally does not trigger a restart. A member that was removed from the cluster triggers
- * one only if the {@code founders} property is set, because a restart then rejoins the cluster.
+ * a restart only if the {@code founders} property (the initial members' addresses) is set, because the restarted member
+ * then rejoins the cluster.
  */
 final class LivenessReporter
         implements SmartInitializingSingleton, ApplicationListener<AvailabilityChangeEvent<LivenessState>> {
@@ -40,9 +41,9 @@ final class LivenessReporter
     }
 
     /**
-     * Creates the {@code ApplicationAvailability} bean if necessary, and then the reporter. Spring calls event
-     * listeners in creation order. The reporter therefore runs second, and can override the liveness state that the
-     * availability bean has recorded.
+     * Creates a reporter, after making sure that Spring's {@code ApplicationAvailability} bean exists. Both listen for
+     * liveness events, and Spring calls listeners in creation order. The reporter must run second, so that it can
+     * override the state that the other bean has recorded.
      */
     static LivenessReporter after(
             ObjectProvider<ApplicationAvailability> availability,

@@ -39,9 +39,9 @@ final class PublisherLifecycleGuard
     volatile Duration patience = Duration.ofSeconds(10);
 
     PublisherLifecycleGuard(ConfigurableApplicationContext context) {
-        // Register StartupEventBuffer as an instance rather than as a bean. A bean would have to be created by the
-        // publisher's
-        // thread, which is impossible while the thread that starts the context is blocked waiting for an event.
+        // Register StartupEventBuffer as an instance rather than as a bean. Spring would create a listener bean lazily,
+        // on the publisher's thread. That could deadlock with the startup thread, which may be creating another bean
+        // that waits for an event.
         context.addApplicationListener(new StartupEventBuffer());
         this.context = context;
     }

@@ -124,8 +124,8 @@ class RaftActuatorAutoConfiguration {
         @Bean
         RaftMetrics coracleMetrics(
                 Raft<?, ?, ?> raft, MemberObserver coracleMemberObserver, ObjectProvider<StoreMemberHolder> store) {
-            // If the process also runs a store member, tag the application's meters too, because Prometheus requires
-            // the same tag keys on all meters with the same name.
+            // If the process also runs a store member, its meters have a tag that identifies it. Tag the application's
+            // meters too, because Prometheus requires the same tag keys on all meters with the same name.
             boolean hasTwoGroups = store.stream().anyMatch(member -> member.raft() != null);
             return new RaftMetrics(
                     raft,

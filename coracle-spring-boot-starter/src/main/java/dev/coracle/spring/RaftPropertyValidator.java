@@ -147,9 +147,9 @@ final class RaftPropertyValidator {
                         text + "; correct or remove it, see " + group.nameOf(critical.setting()));
             }
         }
-        // Avoid duplicate warnings. The check of the prefix "coracle" already warns of unknown names directly under
-        // "coracle.store". The separate check of "coracle.store" therefore warns only of unknown names that are nested
-        // inside a known store setting.
+        // Warn only once per property. Properties under "coracle.store" are validated twice, as part of "coracle" and
+        // on their own. The first pass reports unknown names directly under "coracle.store", so the second reports only
+        // those nested inside a known setting.
         if (group == ConfigurableRaftGroup.APPLICATION || StoreConfiguredCondition.isSetting(property.getName())) {
             LogFactory.getLog(RaftPropertyValidator.class).warn(text);
         }

@@ -50,7 +50,8 @@ class RaftWebAutoConfiguration {
 
         /**
          * Matches a test slice such as {@code @WebMvcTest}, which disables auto-configuration and imports this class
-         * explicitly. The other conditions cannot detect the mocks that replace the cluster in such a test.
+         * explicitly. Such a test replaces Coracle's beans with mocks, which the conditions that look for those beans
+         * cannot detect.
          */
         @ConditionalOnProperty(name = EnableAutoConfiguration.ENABLED_OVERRIDE_PROPERTY, havingValue = "false")
         static final class IsTestSlice {}

@@ -4,7 +4,8 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Counts the task runs that are acquiring, holding or releasing a ShedLock lock, so that a shutdown can wait for them.
+ * Counts the runs of scheduled tasks that are acquiring, holding or releasing a ShedLock lock, so that a shutdown can
+ * wait for them.
  */
 final class RunningTaskCounter {
     /**
@@ -18,7 +19,7 @@ final class RunningTaskCounter {
 
     private boolean closed;
 
-    /** Registers a new run and returns true, or returns false after {@link #close}. */
+    /** Registers a new run of a scheduled task and returns true, or returns false after {@link #close}. */
     synchronized boolean maybeBegin() {
         if (!closed) {
             runs++;

@@ -23,11 +23,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Acquires, extends and releases a ShedLock lock, which is a key in the store, for one run of a scheduled task.
+ * Acquires, extends and releases the ShedLock lock for one run of a scheduled task. The lock is a key in the key-value
+ * store.
  *
- * <p>A write that has timed out may still be applied later, so each write is conditional. It requires the key's create
- * revision to be unchanged, so that it cannot affect the lock of another run. An update also requires the stored value
- * to have a lower write counter than the new value, so that it cannot overwrite a later update from this run.
+ * <p>A write that has timed out may still be applied later, so each write is conditional. It succeeds only if the key
+ * has not been re-created, so it cannot affect the lock of another run. Each value also contains a counter that an
+ * update must increase, so a delayed update cannot overwrite a newer one from this run.
  */
 final class ScheduledTaskLock {
     private static final Logger LOG = LoggerFactory.getLogger(StoreLockProvider.class);

@@ -61,9 +61,8 @@ final class StateMachineGroup {
     }
 
     /**
-     * Returns a future that completes when this host's replica has been replaced although it had not failed, for
-     * example by a restore from a backup. The new replica needs a fresh state machine instance, so the application must
-     * then be restarted.
+     * Returns a future that completes when this host's healthy replica is replaced, for example by a restore from a
+     * backup. The new replica needs a fresh state machine instance, so the application must then be restarted.
      */
     CompletableFuture<StopReason> replaced() {
         return replaced;
@@ -79,10 +78,11 @@ final class StateMachineGroup {
 
     /**
      * Waits until this host's replica of the state machine bean is running, and returns that replica. At the first
-     * start, this takes until a majority of the hosts has created the group.
+     * start, the wait lasts until a majority of the hosts has created the group.
      *
-     * <p>If the other hosts do not have the state machine yet, this method returns a placeholder instead of waiting.
-     * Waiting would deadlock a rolling upgrade, which upgrades the other hosts only after this host has started.
+     * <p>If the other hosts still run an application version without the state machine, this method returns a
+     * placeholder instead of waiting. Waiting would deadlock a rolling upgrade, which upgrades the other hosts only
+     * after this host has started.
      *
      * <p>Spring's shutdown hook can interrupt a startup only while the starting thread waits without a timeout. The
      * calling thread therefore waits in that way, and another thread polls the replica's state.

@@ -23,8 +23,8 @@ final class StoreConfiguredCondition implements Condition {
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
         Environment environment = context.getEnvironment();
-        // Without coracle-store on the class path, matching this condition makes the startup fail. So in that case
-        // match only on the address properties, which prove that the application wants a store.
+        // If coracle-store is not on the class path, consider only the address properties. A match then fails the
+        // startup, which is justified only if the application clearly wants a store.
         Stream<String> settings = ClassUtils.isPresent(STORE_CLASS, context.getClassLoader())
                 ? settings()
                 : Stream.of("raftAddress", RaftProperties.Client.ADDRESSES);

@@ -16,8 +16,8 @@ final class StorePropertyValidator {
     private static final String ADDRESSES = ConfigurableRaftGroup.STORE.nameOf(RaftProperties.Client.ADDRESSES);
 
     /**
-     * The store settings that may be set if the store runs as a group of a host. All other settings come from the
-     * host's configuration.
+     * The {@code coracle.store.*} properties that are allowed if the store runs as a group of a host. All other
+     * settings come from the host's configuration.
      */
     private static final Set<String> OF_GROUP = Set.of(
             "enabled",

@@ -7,9 +7,9 @@ import dev.coracle.entities.TaskHandler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bean that handles the entities' tasks of one type. Coracle calls the bean only after all singleton beans exist, so
- * the bean may depend on any other bean, including an {@code Entities} client. No task attempt starts after the
- * application context has begun to close.
+ * A bean that runs one type of background task on behalf of entities. Coracle calls the bean only after all singleton
+ * beans exist, so the bean may depend on any other bean, including an {@code Entities} client. No task attempt starts
+ * after the application context has begun to close.
  *
  * @param <S> the state type of the entities that start the tasks
  * @param <I> the type of a task's input

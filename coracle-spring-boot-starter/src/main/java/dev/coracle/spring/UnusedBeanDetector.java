@@ -27,9 +27,9 @@ record UnusedBeanDetector(
     private static final String FOR_HOST = "the starter runs no host; set coracle.host.enabled";
 
     /**
-     * The bean types through which an application configures or uses Coracle directly. A bean that is injected into a
-     * bean of these types is not reported as unused, because the application presumably passes it to Coracle in its own
-     * code.
+     * The bean types through which an application configures or uses Coracle directly. The dependencies of such beans,
+     * such as an injected codec, are not reported as unused, because the application presumably passes them to Coracle
+     * itself.
      */
     private static final List<Class<?>> USERS = List.of(
             Raft.class,
