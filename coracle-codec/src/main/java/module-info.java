@@ -1,7 +1,4 @@
-/**
- * Codecs for the wire formats of other Raft implementations: etcd's raftpb, the eraftpb of raft-rs, and the Rust
- * library raftify's service.
- */
+/** Codecs for the wire formats of other Raft implementations: etcd, and the Rust libraries raft-rs and raftify. */
 module dev.coracle.codec {
     requires transitive dev.coracle.raft;
     requires transitive com.google.protobuf;

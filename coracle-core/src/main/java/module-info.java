@@ -1,5 +1,5 @@
 /** The Raft algorithm as a pure state machine, without clocks, threads, files or sockets. */
-@SuppressWarnings("module") // The targets of the qualified exports are built later, so the compiler cannot find them.
+@SuppressWarnings("module") // The compiler cannot find the modules in "exports ... to", which are built later.
 module dev.coracle.raft {
     requires static transitive org.jspecify;
 

@@ -1,7 +1,7 @@
 /**
  * A durable Raft node: the workers that drive the Raft core, and the interfaces to storage, network and state machine.
  */
-@SuppressWarnings("module") // The modules named below are built later, so the compiler cannot find them.
+@SuppressWarnings("module") // The compiler cannot find the modules in "exports ... to", which are built later.
 module dev.coracle.node {
     requires transitive dev.coracle.raft;
     requires static transitive org.jspecify;

@@ -2,7 +2,7 @@
  * A gRPC transport for Raft messages, snapshots and requests between Coracle nodes, which also serves the Rust library
  * raftify's service.
  */
-@SuppressWarnings("module") // The modules that get exports are built later, so the compiler cannot find them
+@SuppressWarnings("module") // The compiler cannot find the modules in "exports ... to", which are built later.
 module dev.coracle.transport.grpc {
     requires transitive dev.coracle.node;
     requires transitive dev.coracle.codec;

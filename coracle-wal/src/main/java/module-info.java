@@ -1,5 +1,5 @@
 /** A node's write-ahead log and snapshot storage, in etcd's file formats. */
-@SuppressWarnings("module") // The targets of the qualified exports are built later, so the compiler cannot find them.
+@SuppressWarnings("module") // The compiler cannot find the modules in "exports ... to", which are built later.
 module dev.coracle.wal {
     requires transitive dev.coracle.node;
     requires dev.coracle.codec;

@@ -17,7 +17,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes and decodes Bincode 1.x, the Rust serialization format that raftify uses in entry contexts and responses.
+ * Encodes and decodes Bincode 1.x, a Rust serialization format. The Raft library raftify uses it in its responses, and
+ * in the context field of log entries.
  *
  * <p>Numbers, including ports, are fixed-width and little-endian. A length is a u64, an enum variant is a u32, and an
  * option's tag is one byte. A struct is its fields without names or a count, and a map is sorted by key. As in Bincode,
@@ -46,8 +47,8 @@ public final class Bincode {
     }
 
     /**
-     * Encodes a list of socket addresses, which raftify uses as the context of a configuration change, with one address
-     * per change.
+     * Encodes a list of socket addresses. The Rust library raftify attaches such a list to a configuration change, with
+     * one address for each affected node.
      *
      * @throws IllegalArgumentException if an address is an unresolved host name
      */
@@ -88,12 +89,12 @@ public final class Bincode {
         /** Creates an empty writer. */
         public Writer() {}
 
-        /** Writes an 8-byte integer, which is also the format of a length or count. */
+        /** Writes an 8-byte integer. Bincode also encodes lengths and counts this way. */
         public Writer u64(long value) {
             return littleEndian(value, Long.BYTES);
         }
 
-        /** Writes a 4-byte integer, which is also the format of an enum variant. */
+        /** Writes a 4-byte integer. Bincode also encodes the index of an enum variant this way. */
         public Writer u32(int value) {
             return littleEndian(value, Integer.BYTES);
         }
@@ -110,7 +111,7 @@ public final class Bincode {
             return littleEndian(value, Short.BYTES);
         }
 
-        /** Writes a boolean, which is also the format of the tag that tells whether an option has a value. */
+        /** Writes a boolean. Bincode also uses a boolean to say whether an optional value is present. */
         public Writer bool(boolean value) {
             return littleEndian(value ? 1 : 0, 1);
         }
@@ -186,7 +187,7 @@ public final class Bincode {
             return Short.toUnsignedInt(need(Short.BYTES, field).getShort());
         }
 
-        /** Reads a boolean, or the tag that tells whether an option has a value. */
+        /** Reads a boolean. Bincode also uses a boolean to say whether an optional value is present. */
         public boolean bool(String field) throws CodecException {
             byte value = need(1, field).get();
             if (value != 0 && value != 1) {

@@ -75,8 +75,8 @@ public abstract class Codec<T> {
     }
 
     /**
-     * Returns a value's encoded size, or -1 if the value has nested messages or its size must be measured by a trial
-     * write.
+     * Returns a value's encoded size if it can be computed directly, as a shortcut. Returns -1 if the value must be
+     * measured field by field, which is always the case if it has nested messages.
      */
     int knownSize(T value) {
         return -1;

@@ -24,7 +24,10 @@ final class ConfChangeFormat implements ConfChangeCodec {
     private final Codec<ConfChangeSingle> singles;
     private final Codec<ConfChangeV2> changesV2;
 
-    /** Creates a format in which each change type's wire number is its position in {@code types}. */
+    /**
+     * Creates a codec for configuration changes. The position of a change type in {@code types} is its number on the
+     * wire.
+     */
     ConfChangeFormat(String dialect, Presence presence, ConfChangeType... types) {
         this.dialect = dialect;
         this.types = types;

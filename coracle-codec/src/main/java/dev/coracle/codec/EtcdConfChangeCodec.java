@@ -27,7 +27,10 @@ public final class EtcdConfChangeCodec implements ConfChangeCodec {
 
     private EtcdConfChangeCodec() {}
 
-    /** Returns the codec for a single membership change, for messages that embed one. */
+    /**
+     * Returns the codec for one step of a configuration change. Other codecs use it to nest such a step in their
+     * messages.
+     */
     public Codec<ConfChangeSingle> singles() {
         return format.singles();
     }

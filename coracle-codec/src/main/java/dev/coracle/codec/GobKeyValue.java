@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
  * definition, a struct {@code kv} with the string fields {@code Key} and {@code Val}.
  */
 public record GobKeyValue(Bytes key, Bytes value) {
-    /** The gob type definition of the struct, as Go 1.19 writes it. */
+    /**
+     * The type definition that starts each entry. It describes the key-value struct in Go's gob encoding, exactly as Go
+     * 1.19 writes it.
+     */
     private static final byte[] TYPE =
             HexFormat.of().parseHex("20ff8103010102" + "6b7601ff8200010201034b657901" + "0c00010356616c010c000000");
 

@@ -16,8 +16,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The codec for Raft messages. All message types share one protobuf message, and each uses a subset of its fields.
- * Fields 13 and 14 differ by protocol. In etcd, they are the vote and responses of a message to the storage thread. In
- * raft-rs, they are the index of a requested snapshot and the legacy unsigned priority.
+ *
+ * <p>Two field numbers depend on the protocol. In etcd, field 13 is the vote and field 14 the responses of a message to
+ * the storage thread. In raft-rs, field 13 is the index of a requested snapshot, and field 14 is the old, unsigned form
+ * of the election priority.
  */
 final class MessageFormat extends Codec<Message> {
     /**

@@ -19,7 +19,7 @@ import java.util.List;
  * because none of the schemas uses them.
  */
 public final class ProtobufReader {
-    /** The shift for the tenth byte of a varint, which contributes only one bit. */
+    /** The bit position of a varint's tenth and last byte. Only one bit of that byte fits into a {@code long}. */
     private static final int LAST_SHIFT = 63;
 
     private static final long HIGHEST_FIELD_NUMBER = (1 << 29) - 1;
@@ -34,7 +34,7 @@ public final class ProtobufReader {
     /** Whether {@link #view} may return a buffer that shares the input array instead of copying from it. */
     private final boolean viewable;
 
-    // Invariant: start <= position <= limit <= array.length.
+    // The array offset of the next byte to read. Invariant: start <= position <= limit <= array.length.
     private int position;
 
     /** The array offset at which the innermost message ends. */
@@ -42,7 +42,10 @@ public final class ProtobufReader {
 
     private int wireType;
 
-    /** The array that {@link #sharedBytes} returned most recently. */
+    /**
+     * The array that {@link #sharedBytes} returned most recently. It is returned again if the next call reads the same
+     * bytes.
+     */
     private byte[] shared = NO_BYTES;
 
     private ProtobufReader(byte[] array, int start, int length, boolean viewable) {
@@ -112,8 +115,8 @@ public final class ProtobufReader {
     }
 
     /**
-     * Checks that a value that has already been read is below 2^63, as {@link #counter} does. Use this if a later field
-     * determines whether the value is a term or an index.
+     * Checks that a value that has already been read is below 2^63, as {@link #counter} does. Use this if it depends on
+     * a later field whether the limit applies.
      */
     void requireCounter(long value, String field) throws CodecException {
         if (value < 0) {

@@ -19,7 +19,9 @@ public final class ProtobufWriter {
     private final Measured.Lengths lengths;
     private long size;
 
-    /** The index of the next nested message's length in {@code lengths}. */
+    /**
+     * The number of nested messages written so far, which is the position of the next one's size in {@code lengths}.
+     */
     private int next;
 
     /**
@@ -168,8 +170,8 @@ public final class ProtobufWriter {
     }
 
     /**
-     * Merges a finished writer back into this one. {@code inner} must come from {@link #with}. This writer adds the
-     * size that {@code inner} measured, and takes over its position in the list of nested message lengths.
+     * Continues after a nested message that {@code inner}, a writer from {@link #with}, has processed. Adds the bytes
+     * that it measured, and skips the precomputed message lengths that it used.
      */
     void add(ProtobufWriter inner) {
         size += inner.size;

@@ -84,9 +84,8 @@ abstract class RaftFormat implements MessageCodec {
         }
 
         /**
-         * Returns the encoded size of an entry in this format, derived from {@link Entry#encodedSize}. That method
-         * always counts the term and index fields, but never the type field of a {@code NORMAL} entry. Returns -1 if
-         * this format may omit a field that the method counts.
+         * Returns an entry's encoded size without measuring it, by adjusting the cached {@link Entry#encodedSize}.
+         * Returns -1 if the cached size cannot be used, because this format omits a zero or empty field of the entry.
          */
         @Override
         int knownSize(Entry entry) {

@@ -42,8 +42,8 @@ public final class Bootstrap {
         // Commit the entries without replication, which is safe because every initial member writes the same entries.
         server.raftLog.append(entries);
         server.raftLog.commitTo(entries.size());
-        // Apply the membership changes immediately, so that the server knows its peers and can vote. The server applies
-        // them again from the log before it can campaign, which is harmless.
+        // Apply the initial membership now, so that the server knows its peers and can vote. The same changes are
+        // applied again from the log before the server can campaign, which is harmless.
         for (Peer peer : peers) {
             try {
                 server.apply(ConfChangeV2.of(new ConfChangeSingle(peer.change(), peer.id())));

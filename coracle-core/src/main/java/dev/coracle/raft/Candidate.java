@@ -12,8 +12,8 @@ final class Candidate extends Role {
     private final boolean preVote;
 
     /**
-     * The servers that granted, and that rejected, the vote. Only a server's first response counts, so the sets are
-     * disjoint.
+     * The servers that have granted their vote. The next field holds those that have refused it. Only a server's first
+     * response counts, so no server is in both sets.
      */
     private IdSet granted = IdSet.EMPTY;
 
@@ -40,8 +40,9 @@ final class Candidate extends Role {
             case PROPOSE -> outcome(propose((Message.Propose) message));
             case APPEND, HEARTBEAT, INSTALL_SNAPSHOT -> {
                 if (message.term() != server.term()) {
-                    // Ignore a message without a term, because it does not prove that there is a leader. This differs
-                    // from etcd, whose candidate falls back to term 0 here and so forgets its vote.
+                    // The terms can differ here only if the message has no term (0). Ignore such a message, because it
+                    // does not prove that there is a leader. In etcd, the candidate would instead go back to term 0 and
+                    // forget its vote.
                     server.logLowerTerm(message);
                     yield StepOutcome.OK;
                 }

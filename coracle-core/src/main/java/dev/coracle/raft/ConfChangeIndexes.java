@@ -7,13 +7,14 @@ import java.util.TreeSet;
  * Tracks the indexes of the configuration change entries in a log. A server must check for unapplied configuration
  * changes before each election, and this class saves it from reading all unapplied entries each time.
  *
- * <p>Entries that were stored before startup are examined lazily, and form the "unread range" until then. Outside that
- * range, {@link #changes} contains the index of every unapplied configuration change.
+ * <p>Entries that were stored before startup are examined lazily, when they are first needed. For all examined entries,
+ * {@link #changes} contains the index of every unapplied configuration change.
  */
 final class ConfChangeIndexes {
     private final TreeSet<Long> changes = new TreeSet<>();
 
-    // The half-open range of entries that were stored before startup and have not been examined yet.
+    // The start of the index range [unreadFrom, unreadEnd). Its entries were stored before startup, and have not yet
+    // been searched for configuration changes.
     private long unreadFrom;
     private long unreadEnd;
 

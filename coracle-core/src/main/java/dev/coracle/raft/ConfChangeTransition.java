@@ -5,7 +5,10 @@ package dev.coracle.raft;
  * §4.3). The ordinals are the numbers on the wire.
  */
 public enum ConfChangeTransition {
-    /** Uses a simple change for a single step, and otherwise a joint configuration that is left automatically. */
+    /**
+     * Applies a change to a single node directly. A change with several steps goes through a joint configuration, which
+     * the leader then leaves automatically.
+     */
     AUTO("ConfChangeTransitionAuto"),
     /** Always uses a joint configuration, which is left automatically. */
     JOINT_IMPLICIT("ConfChangeTransitionJointImplicit"),

@@ -7,8 +7,8 @@ public enum ConfChangeType {
     /** Removes the node, whether it is a voter or a learner. */
     REMOVE_NODE("ConfChangeRemoveNode", 'r'),
     /**
-     * Leaves the configuration unchanged, and only carries a context such as a new address. Only etcd's format supports
-     * it.
+     * Leaves the configuration unchanged, and only carries application data, such as the node's new address. Only
+     * etcd's format supports it.
      */
     UPDATE_NODE("ConfChangeUpdateNode", 'u'),
     /** Adds the node as a learner, or demotes it if it is a voter. */

@@ -8,8 +8,8 @@ import java.util.function.Function;
 
 /**
  * Formats the Raft core's messages, entries and states exactly as etcd's raft library does, for test scripts, logs and
- * tools. As in etcd, node IDs are hexadecimal in messages, and decimal in lists. Instances are immutable, and are
- * needed only to format entries.
+ * tools. As in etcd, node IDs are hexadecimal in messages, and decimal in lists. Instances are immutable. An instance
+ * is needed only for output that includes log entries.
  */
 public final class Describe {
     /** Formats the data of a normal log entry as text. */
@@ -85,7 +85,7 @@ public final class Describe {
         return out.isEmpty() ? "<empty Ready>" : "Ready MustSync=" + ready.mustSync() + ":\n" + out;
     }
 
-    /** Formats a message without its context, and without a trailing line feed. */
+    /** Formats a message without a trailing line feed. The message's {@code context} field is not shown. */
     public String message(Message message) {
         return message(message, "");
     }

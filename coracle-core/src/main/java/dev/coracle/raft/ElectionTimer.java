@@ -43,8 +43,8 @@ final class ElectionTimer {
     }
 
     /**
-     * Checks whether the base election timeout, without its random part, has passed. No follower starts an election
-     * earlier, so a leader that hears from a quorum within this time is the only leader (thesis §6.4.1).
+     * Checks whether the minimum election timeout has passed since this timer was restarted. No follower starts an
+     * election earlier, so this timeout is also the length of the leader's lease (thesis §6.4.1).
      */
     boolean isLeaseOver() {
         return elapsedTicks >= electionTicks;

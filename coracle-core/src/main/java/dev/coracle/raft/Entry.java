@@ -7,15 +7,15 @@ import org.jspecify.annotations.Nullable;
  * An immutable entry of the replicated log (§5.3). Its byte arrays are not copied, and must not be modified.
  *
  * <p>The data and the context may each be {@code null} or empty, and that difference is preserved on disk and on the
- * wire. The context is an extension of raft-rs, which etcd does not have.
+ * wire. The context is extra data from the proposer. The raft-rs library has this field, but etcd does not.
  */
 public final class Entry {
     private final long term;
     private final long index;
 
     /**
-     * The entry's type and context, as either a {@link Kind} or a {@code byte[]}. A {@code byte[]} is the context of a
-     * normal entry. Storing it directly saves one object in the most common case.
+     * The entry's type and its context (extra bytes from the proposer), combined to save memory. For a normal entry
+     * with a context, this field is the context's {@code byte[]} itself. For any other entry, it is a {@link Kind}.
      */
     private final Object kind;
 
@@ -101,7 +101,7 @@ public final class Entry {
         return index;
     }
 
-    /** Returns whether this entry contains application data or a configuration change. */
+    /** Returns this entry's type, which tells application data from a configuration change. */
     public EntryType type() {
         return kind instanceof Kind known ? known.type : EntryType.NORMAL;
     }
@@ -111,7 +111,10 @@ public final class Entry {
         return data;
     }
 
-    /** Returns this entry's context, or null if it has none. The array is not a copy, and must not be modified. */
+    /**
+     * Returns the extra bytes that the proposer attached to this entry, or null if there are none. The array is not a
+     * copy, and must not be modified.
+     */
     public byte @Nullable [] context() {
         return kind instanceof Kind known ? known.context : (byte[]) kind;
     }

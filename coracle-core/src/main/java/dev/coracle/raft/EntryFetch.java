@@ -10,6 +10,6 @@ package dev.coracle.raft;
  * @param all whether to send all entries that the member is missing, rather than a single append
  */
 public record EntryFetch(long to, long term, boolean all) {
-    /** The fetch for committed entries that are waiting to be applied. */
+    /** Identifies a read of committed entries that are to be applied, rather than sent to a member. */
     public static final EntryFetch TO_APPLY = new EntryFetch(RawNode.APPLY_THREAD, 0, true);
 }

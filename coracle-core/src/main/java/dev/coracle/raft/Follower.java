@@ -212,8 +212,8 @@ final class Follower extends Role {
             server.addReadState(message.index(), message.entries().get(0));
         }
         if (server.config.shareCommit) {
-            // The leader has committed the entry at the read index in its current term. If this follower has that
-            // entry, it can advance its own commit index to it.
+            // The read index is the leader's commit index, and the entry there is from the leader's term. If this
+            // follower has that entry, it can commit it too.
             server.raftLog.maybeCommit(message.term(), message.index());
         }
         return StepOutcome.OK;
@@ -236,9 +236,9 @@ final class Follower extends Role {
     }
 
     /**
-     * Asks the leader for a snapshot that covers this follower's whole log. The request is made only if the follower's
-     * last entry is from the current term. Only then is the leader certain to be able to commit that entry and include
-     * it in a snapshot.
+     * Asks the leader for a snapshot that covers this follower's whole log. The follower's last entry must be from the
+     * current term. The leader might never commit an entry from an earlier term, and could then not include it in a
+     * snapshot.
      */
     @Override
     RequestOutcome requestSnapshot() {

@@ -41,8 +41,8 @@ final class Leader extends Role {
     private long pendingConfIndex;
 
     /**
-     * The total payload size of the entries that count against the limit for uncommitted data. A new leader starts at 0
-     * and does not count inherited entries, so the value may be an underestimate.
+     * The total payload size of this leader's pending proposals, which {@code maxUncommittedSize} limits. Entries from
+     * earlier terms are not added, so the value may be an underestimate.
      */
     private long uncommittedSize;
 
@@ -264,7 +264,8 @@ final class Leader extends Role {
      */
     private boolean append(List<Entry> entries) {
         long size = Entries.payloadSize(entries);
-        // Always accept the first proposal and empty entries, so that the limit cannot block progress.
+        // Enforce the limit on uncommitted bytes, unless nothing is uncommitted or the new entries are empty. Without
+        // these exceptions, the limit could block all progress.
         if (uncommittedSize > 0 && size > 0 && uncommittedSize + size > server.config.maxUncommittedSize) {
             server.log.warn(
                     "%x appending new entries to log would exceed uncommitted entry size limit; dropping proposal",
@@ -339,7 +340,8 @@ final class Leader extends Role {
     }
 
     /**
-     * Recomputes the commit index after a change of the members or of the commit rule, and returns true if it advanced.
+     * Recomputes the commit index after the membership or the commit group settings have changed. Returns true if the
+     * index advanced.
      */
     boolean recount() {
         if (!replicator.maybeCommit()) {

@@ -291,7 +291,7 @@ public sealed interface Message {
 
     /**
      * A local report from the transport that a snapshot transfer to the node {@code from} has ended. {@code reject} is
-     * true if it failed.
+     * true if the transfer failed.
      */
     record SnapshotStatus(long from, boolean reject) implements Message {
         @Override

@@ -57,7 +57,7 @@ public final class RaftConfig {
         applied = b.applied;
         asyncStorageWrites = b.asyncStorageWrites;
         maxSizePerMessage = b.maxSizePerMessage;
-        // Use at least 1, because a limit of 0 would never allow any entry to be applied.
+        // Make this size limit at least 1 byte, because a limit of 0 would never allow any entry to be applied.
         maxCommittedSizePerReady =
                 b.maxCommittedSizePerReady == 0 ? Math.max(b.maxSizePerMessage, 1) : b.maxCommittedSizePerReady;
         maxUncommittedSize = b.maxUncommittedSize == 0 ? NO_LIMIT : b.maxUncommittedSize;
@@ -338,7 +338,8 @@ public final class RaftConfig {
 
         /**
          * Sets whether vote requests, vote rejections and acknowledgments carry the sender's commit index, and whether
-         * this server advances its own commit index from them. This is an extension of raft-rs. The default is false.
+         * this server advances its own commit index from them. This feature comes from the raft-rs library. The default
+         * is false.
          */
         public Builder shareCommit(boolean value) {
             shareCommit = value;
@@ -366,8 +367,9 @@ public final class RaftConfig {
 
         /**
          * Sets how many committed entries a leader may apply before its own storage has persisted them. After a crash,
-         * the log may then end before the last applied entry, so the application's state must be volatile or tolerate
-         * that. This applies only with {@link #asyncStorageWrites}. The default is 0.
+         * the log may then end before the last applied entry, so the application must either keep its state only in
+         * memory, or tolerate a state that is ahead of the log. This applies only with {@link #asyncStorageWrites}. The
+         * default is 0.
          */
         public Builder maxUnpersistedApply(long value) {
             maxUnpersistedApply = value;

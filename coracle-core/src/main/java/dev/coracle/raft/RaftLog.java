@@ -110,7 +110,8 @@ final class RaftLog {
         if (term != -1) {
             return term;
         }
-        // The term of the entry just before the first one is still known, because appends are matched against it.
+        // The term of the last compacted entry (firstIndex - 1) is still known, because the AppendEntries consistency
+        // check needs it.
         if (index + 1 < firstIndex()) {
             return Storage.COMPACTED;
         }
@@ -192,8 +193,8 @@ final class RaftLog {
     }
 
     /**
-     * Returns the list position of the first entry that this log lacks or has with another term, or the list's size if
-     * there is none.
+     * Returns the position in the given list of the first entry that is missing from this log, or that has a different
+     * term in this log. Returns the list's size if all entries match.
      */
     private int findConflict(List<Entry> entries) {
         for (int i = 0; i < entries.size(); i++) {
@@ -211,9 +212,9 @@ final class RaftLog {
     }
 
     /**
-     * Finds the last entry at or before {@code index} whose term is at most {@code term}. No later entry can match
-     * another server's log that has {@code term} at {@code index}. If the found entry's term is unknown, the returned
-     * ID has term 0.
+     * Finds the last entry that could match another server's log, given that the other log has {@code term} at
+     * {@code index}. That is the last entry at or before {@code index} whose term is at most {@code term}. If the term
+     * of the entry found is unknown, the returned ID has term 0.
      */
     EntryId findConflictByTerm(long index, long term) {
         for (long i = index; i > 0; i--) {
@@ -424,8 +425,8 @@ final class RaftLog {
         if (stored == null) {
             return null;
         }
-        // Do not add unstable entries if the stored entries cover the whole range, or have already reached the size
-        // limit.
+        // Return only the entries from storage if they cover the whole range or have reached the size limit. Otherwise,
+        // continue with the entries that are not yet persisted.
         if (high <= border || stored.size() < cut - low) {
             return stored;
         }

@@ -54,8 +54,9 @@ public final class RawNode {
     private HardState shownHardState;
 
     /**
-     * The messages from this server to itself that {@link #advance} delivers once the current {@link Ready} has been
-     * processed. Null if no {@code Ready} is outstanding, and always null with asynchronous storage writes.
+     * The messages that this server has sent to itself, such as the acknowledgment of its own entries. {@link #advance}
+     * delivers them once the current {@link Ready} has been processed. Null if no {@code Ready} is outstanding, or if
+     * storage writes are asynchronous.
      */
     private @Nullable List<Message> stepsOnAdvance;
 
@@ -208,9 +209,8 @@ public final class RawNode {
         if (async) {
             if (!entries.isEmpty() || !toStore.isEmpty() || !snapshot.isEmpty() || !afterAppend.isEmpty()) {
                 if (stored != null) {
-                    // Put the response that confirms the write after all other responses. Processing it removes the
-                    // written entries from the in-memory unstable log. Any response processed later would have to look
-                    // up entry terms in storage.
+                    // Deliver the write's confirmation last, because it removes the written entries from memory. The
+                    // other responses can then still look up those entries' terms without reading from storage.
                     afterAppend.add(stored);
                 }
                 messages.add(new StorageAppend(server.id, toStore, entries, snapshot, afterAppend));
@@ -302,8 +302,8 @@ public final class RawNode {
     }
 
     /**
-     * Reports whether sending a snapshot to the given node has failed. This must be called after each
-     * {@link Message.InstallSnapshot}.
+     * Reports the outcome of sending a snapshot to the given node. This must be called for each
+     * {@link Message.InstallSnapshot}, whether the transfer succeeded or failed.
      */
     public void reportSnapshot(long id, boolean failed) {
         server.step(new Message.SnapshotStatus(id, failed));
@@ -420,7 +420,7 @@ public final class RawNode {
         recount();
     }
 
-    /** Removes all assignments of members to commit groups. */
+    /** Removes all assignments of members to commit groups, such as data centers. */
     public void clearCommitGroups() {
         server.groups.clear();
         recount();

@@ -20,12 +20,15 @@ final class ReadIndexQueue implements AckedIndexes {
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
 
     /**
-     * The number of reads that have been confirmed and removed. The first queued read has the number
-     * {@code confirmed + 1}.
+     * The number of reads that a quorum has confirmed so far. Reads are numbered from 1, so the oldest waiting read has
+     * the number {@code confirmed + 1}.
      */
     private long confirmed;
 
-    /** Parallel arrays of member IDs and the highest read number that each member has confirmed. */
+    /**
+     * The IDs of the members that have confirmed reads. The next array holds, at the same position, the sequence number
+     * of the newest read that each member has confirmed.
+     */
     private long[] ids = {};
 
     private long[] positions = {};
@@ -46,7 +49,10 @@ final class ReadIndexQueue implements AckedIndexes {
         waiting.add(new Waiting(request, index));
     }
 
-    /** Returns the context for the next heartbeat: the number of the newest read, or empty if no read is waiting. */
+    /**
+     * Returns the bytes to send in the next heartbeat, which followers echo back. They encode the sequence number of
+     * the newest waiting read, and are empty if no read is waiting.
+     */
     Bytes context() {
         if (waiting.isEmpty()) {
             return Bytes.EMPTY;
@@ -64,8 +70,8 @@ final class ReadIndexQueue implements AckedIndexes {
     }
 
     /**
-     * Records a member's heartbeat response, which confirms this server's leadership for all reads up to the read
-     * number in {@code context}.
+     * Records a member's heartbeat response. Its {@code context} holds the sequence number of a read. The response
+     * confirms this server's leadership for that read and all earlier ones.
      */
     void acknowledge(long id, Bytes context) {
         if (context.length() != Long.BYTES) {

@@ -39,7 +39,10 @@ final class Replicator {
         }
     }
 
-    /** Sends an append to each member that is missing entries, which also probes newly added members. */
+    /**
+     * Sends an append to each member that is missing entries. For a newly added member, this starts the search for the
+     * point where its log matches the leader's.
+     */
     void probeAll() {
         for (int i = 0; i < tracker.size(); i++) {
             if (tracker.idAt(i) != server.id) {
@@ -61,8 +64,8 @@ final class Replicator {
     }
 
     /**
-     * Sends the current commit index to a member. Does nothing if the member has already been sent this commit index,
-     * or one that covers all the entries sent to it.
+     * Sends the current commit index to a member, if that could advance the member's commit index beyond what earlier
+     * messages have told it.
      */
     void bumpCommit(long to, Progress progress) {
         if (to != server.id && progress.canBumpCommit(raftLog.committed())) {
@@ -83,8 +86,9 @@ final class Replicator {
             return maybeSendSnapshot(to, progress);
         }
         @Nullable List<Entry> entries = List.of();
-        // If the in-flight window is full, still send an append after each heartbeat response, but without entries. All
-        // in-flight appends may have been lost, and the leader finds that out only if the follower rejects this append.
+        // If the limit on unacknowledged appends is reached, send an empty append instead of entries. The
+        // unacknowledged appends may all have been lost. The follower would then reject the empty append, which tells
+        // the leader to resend them.
         if (progress.next() <= raftLog.lastIndex() && progress.mayCarryEntries()) {
             EntryFetch fetch = new EntryFetch(to, server.term(), !sendIfEmpty);
             try {
@@ -160,7 +164,10 @@ final class Replicator {
 
     // ---- responses
 
-    /** Advances the commit index to the highest index on a quorum, if that entry is from the current term (§5.4.2). */
+    /**
+     * Advances the commit index to the highest index that a quorum has stored, if that entry is from the current term
+     * (§5.4.2).
+     */
     boolean maybeCommit() {
         return raftLog.maybeCommit(server.term(), quorumIndex());
     }
@@ -185,7 +192,8 @@ final class Replicator {
             return false;
         }
         long index = message.index();
-        // An acknowledgment of the known match index also ends probing, because it confirms where the logs match.
+        // The leader may be probing for the point where the member's log matches its own. An acknowledgment of the
+        // match index confirms that point, so it counts as progress although the index does not advance.
         boolean confirmsProbe = progress.match() == index && progress.state() == ProgressState.PROBE;
         if (!progress.maybeUpdate(index) && !confirmsProbe) {
             return false;
@@ -288,7 +296,7 @@ final class Replicator {
     }
 
     void onUnreachable(long from, Progress progress) {
-        // Fall back to probing, because the pipelined appends have probably been lost.
+        // The pipelined appends have probably been lost, so go back to sending one append at a time (probing).
         if (progress.state() == ProgressState.REPLICATE) {
             progress.becomeProbe();
         }
@@ -300,8 +308,8 @@ final class Replicator {
             return;
         }
         if (failed) {
-            // Clear the snapshot first, so that probing resumes after the member's match index rather than after the
-            // snapshot.
+            // The transfer failed, so forget the snapshot's index first. Otherwise becomeProbe() would resume
+            // replication after the snapshot instead of after the member's match index.
             progress.clearPendingSnapshot();
             progress.becomeProbe();
             debug("%x snapshot failed, resumed sending replication messages to %x [%s]", from, progress);

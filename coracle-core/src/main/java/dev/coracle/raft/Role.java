@@ -29,13 +29,13 @@ abstract sealed class Role permits Follower, Candidate, Leader {
     abstract RequestOutcome requestSnapshot();
 
     /**
-     * Returns the exception for a message type that {@link Server#step} should have handled before calling the role.
+     * Returns the exception to throw if a role receives a message that {@link Server#step} should have handled itself.
      */
     static Check.BrokenInvariantException handledByServer(Message message) {
         return Check.unreachable(message.type() + " is the server's");
     }
 
-    /** Returns the result of {@code step} for a message that carried the given proposal. */
+    /** Converts the outcome of a proposal into the result that {@code step} returns for the proposal's message. */
     static StepOutcome outcome(Proposal proposal) {
         return proposal.outcome().isAccepted() ? StepOutcome.OK : StepOutcome.PROPOSAL_DROPPED;
     }

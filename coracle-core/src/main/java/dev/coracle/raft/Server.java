@@ -46,7 +46,10 @@ final class Server {
     /** The candidate that this server voted for in the current term, if any. It is set at most once per term. */
     private long vote = RawNode.NONE;
 
-    /** The known leader. Within one term it refers to at most one server, but may be cleared and set again. */
+    /**
+     * The ID of the current term's leader, if it is known. It may be cleared and set again within a term, but never to
+     * a different server.
+     */
     private long leader = RawNode.NONE;
 
     private Role role;
@@ -185,8 +188,8 @@ final class Server {
 
     /**
      * Compares a message's term with the current term, and returns false if the message must not be processed. A higher
-     * term is adopted, and a message with a lower term is dropped (§5.1). Messages without a term are local or
-     * forwardable, and always pass.
+     * term is adopted, and a message with a lower term is dropped (§5.1). Messages without a term, such as local
+     * messages and forwarded proposals, are always processed.
      */
     private boolean passesTermGate(Message message) {
         if (message.term() == 0 || message.term() == term) {
@@ -358,9 +361,9 @@ final class Server {
     }
 
     /**
-     * Advances the commit index to an entry that a vote message reports as committed, if this log has an entry with the
-     * same index and term. By the log matching property, this is safe even if the sender is not a leader. Does nothing
-     * on a leader.
+     * Advances the commit index from a vote message, which names the sender's last committed entry. If this log has an
+     * entry with the same index and term, that entry is committed, even if the sender is not a leader. Does nothing on
+     * a leader.
      */
     void commitByVote(long index, long commitTerm) {
         long before = raftLog.committed();
@@ -369,7 +372,8 @@ final class Server {
         }
         log.info("%x [commit: %d, term: %d] committed what a vote told", id, index, commitTerm);
         if (role instanceof Candidate && raftLog.anyConfChange(before + 1, index + 1)) {
-            // Abandon the election, because the candidate may be counting votes under an outdated configuration.
+            // A configuration change has turned out to be committed but not yet applied. Abandon the election, because
+            // votes would be counted under an outdated configuration.
             becomeFollower(term, RawNode.NONE);
         }
     }
@@ -422,7 +426,8 @@ final class Server {
             return RequestOutcome.NOT_PROMOTABLE;
         }
         if (raftLog.anyConfChange(raftLog.applied() + 1, raftLog.committed() + 1)) {
-            // Do not campaign, because votes would be counted under an outdated configuration.
+            // Do not campaign until all committed configuration changes are applied, because votes would be counted
+            // under an outdated configuration.
             log.warn(
                     "%x cannot campaign at term %d since there are still pending configuration changes to apply",
                     id, term);
@@ -556,7 +561,8 @@ final class Server {
     }
 
     /**
-     * Checks whether an entry of this term is committed, so that no earlier leader can have a higher commit index (§8).
+     * Checks whether an entry of the current term is committed. Only then is the commit index known to include
+     * everything that earlier leaders have committed (§8).
      */
     boolean hasCommittedInTerm() {
         return raftLog.matches(term, raftLog.committed());

@@ -1,8 +1,8 @@
 package dev.coracle.raft;
 
 /**
- * A snapshot as the Raft core sees it (§7). The data may be empty even if the snapshot is not, because Coracle
- * transfers snapshot data outside the Raft core. The metadata then identifies the stored data.
+ * A snapshot as the Raft core sees it (§7). It may consist of metadata only, because Coracle stores and transfers the
+ * state machine's data outside the Raft core. The metadata then identifies that data.
  */
 public record Snapshot(SnapshotMetadata metadata, Bytes data) {
     /** The value that stands for no snapshot. */

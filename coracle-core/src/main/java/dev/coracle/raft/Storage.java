@@ -68,8 +68,8 @@ public interface Storage {
     }
 
     /**
-     * Returns the term of the entry at the given index, which is known from {@code firstIndex() - 1} on. Returns
-     * {@link #COMPACTED} or {@link #UNAVAILABLE} for an index outside that range.
+     * Returns the term of the entry at the given index. Returns {@link #COMPACTED} for an index below
+     * {@code firstIndex() - 1}, and {@link #UNAVAILABLE} for an index above {@code lastIndex()}.
      */
     long term(long index);
 

@@ -108,7 +108,10 @@ final class Unstable {
         return snapshotInProgress ? null : snapshot;
     }
 
-    /** Marks all unstable entries and the snapshot as handed to storage. */
+    /**
+     * Records that all entries that are not yet durable, and any such snapshot, have been passed to storage for
+     * writing.
+     */
     void acceptInProgress() {
         offsetInProgress = offset + size();
         snapshotInProgress = snapshot != null;
@@ -156,7 +159,7 @@ final class Unstable {
         }
     }
 
-    /** Replaces all unstable entries with a snapshot. */
+    /** Discards all entries that are not yet durable, and holds the given snapshot in their place. */
     void restore(Snapshot replacement) {
         offset = replacement.index() + 1;
         offsetInProgress = offset;
@@ -175,8 +178,7 @@ final class Unstable {
             append(entries, size());
         } else if (from <= offset) {
             log.info("replace the unstable entries from index %d", from);
-            // The new entries start at or before the first unstable entry. Discard all unstable entries, and keep only
-            // the new ones.
+            // The new entries overwrite all entries that are not yet durable, so start again with an empty array.
             array = NOTHING;
             start = 0;
             end = 0;
@@ -186,7 +188,8 @@ final class Unstable {
         } else {
             log.info("truncate the unstable entries before index %d", from);
             int kept = (int) (from - offset);
-            // Copy the array instead of overwriting it, because existing views still refer to the truncated slots.
+            // Copy the array instead of overwriting its end, because lists returned earlier still refer to the entries
+            // that are being replaced.
             array = copyOf(kept, kept + entries.size());
             start = 0;
             end = kept;

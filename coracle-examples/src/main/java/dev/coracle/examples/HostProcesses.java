@@ -13,8 +13,8 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs three host processes on free ports, and any hosts that join them later. Their standard input is a pipe from this
- * process, so they exit when it does.
+ * Runs a cluster's hosts as child processes on free ports: three at first, and more on request. Each host exits when
+ * its standard input closes, so none outlives this process.
  */
 public final class HostProcesses implements AutoCloseable {
     private final Path folder;
@@ -87,8 +87,8 @@ public final class HostProcesses implements AutoCloseable {
     }
 
     /**
-     * Stops a host gracefully by closing its standard input, so that it hands over its groups, and waits for it to
-     * exit.
+     * Stops a host gracefully by closing its standard input, and waits for it to exit. The host first hands over the
+     * leadership of its groups.
      */
     public void stop(String address, Duration timeout) throws IOException, InterruptedException {
         Process process = Objects.requireNonNull(processes.get(address));

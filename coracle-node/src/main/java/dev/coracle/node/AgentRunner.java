@@ -36,8 +36,8 @@ public final class AgentRunner implements AutoCloseable {
     private static final int MAX_HELPER_TURNS = 4;
 
     /**
-     * The maximum sleep time of a node's background workers, as a multiple of that of its event loop. The workers can
-     * sleep longer because they are woken when work arrives, whereas the event loop must wake up for every Raft tick.
+     * How many times longer a node's background workers may sleep than its event loop. The workers are woken when work
+     * arrives, whereas the event loop must wake up for every Raft tick.
      */
     private static final int IDLE_FACTOR = 20;
 
@@ -222,8 +222,8 @@ public final class AgentRunner implements AutoCloseable {
         long nanos = agent.restNanos(now);
         restNanos = Math.min(restNanos, nanos);
         long leftNanos = wakesNanos - now;
-        // If the planned wake-up time has passed, the runner's thread must be woken. It may have woken at that time,
-        // found another thread running the worker, and gone back to sleep.
+        // If the runner's planned wake-up time has passed, wake it explicitly. It may have woken at that time, found
+        // the worker busy on this thread, and gone back to sleep.
         return nanos == Long.MAX_VALUE || (leftNanos > 0 && leftNanos <= nanos);
     }
 
@@ -241,9 +241,8 @@ public final class AgentRunner implements AutoCloseable {
     private void sleep(long nanos) {
         LockSupport.parkNanos(this, nanos);
         while (state != WAKING && !STATE.compareAndSet(this, ASLEEP, RUNNING)) {
-            // This thread's sleep time is over, but another thread is running the worker in help(), so this thread must
-            // sleep again. The other thread does not know of this second sleep, and might not wake this thread. Calling
-            // wake() makes the other thread unpark this one when it is done.
+            // The sleep time is over, but a helping thread is running the worker, so this thread must keep waiting.
+            // Call wake(), so that the helping thread unparks this one when it is done.
             wake();
             LockSupport.parkNanos(this, nanos);
         }

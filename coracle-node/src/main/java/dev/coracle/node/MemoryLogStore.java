@@ -79,7 +79,7 @@ public final class MemoryLogStore implements LogStore {
 
         /**
          * The entries that the log held before a leader's snapshot replaced them, or null. They are kept until the
-         * commit index reaches that snapshot, so that the replacement can be undone.
+         * commit index reaches that snapshot, because recovery restores them if the snapshot was never committed.
          */
         private @Nullable History replaced;
     }

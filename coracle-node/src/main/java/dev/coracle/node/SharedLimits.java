@@ -35,8 +35,8 @@ public final class SharedLimits {
                 new ByteBudget(maxPendingBytes),
                 new ByteBudget(heap / 16),
                 new ByteBudget(heap / 32),
-                // The memory limit for uncommitted entries. It is as large as the limit for unfinished requests, so it
-                // is usually reached only after requests have timed out and left their entries uncommitted.
+                // The memory limit for uncommitted entries. It equals the limit for unfinished requests, which is
+                // normally reached first. It matters when requests time out but their entries stay in the log.
                 new ByteBudget(maxPendingBytes),
                 new ByteBudget(heap / 32),
                 new ByteBudget(heap / 16),

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BenchmarkCluster implements AutoCloseable {
     /**
-     * The timeout for starting a process or electing a leader. It is also added to the duration of a measurement, to
-     * get the timeout for the measurement's result.
+     * The timeout for starting a process or electing a leader. A measurement may also overrun its planned duration by
+     * this much.
      */
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
@@ -129,7 +129,7 @@ public final class BenchmarkCluster implements AutoCloseable {
         }
     }
 
-    /** Returns the number of load runs during which the leader changed. */
+    /** Returns how many of the workloads run so far have seen a change of leader. */
     int leaderChanges() {
         return leaderChanges;
     }

@@ -23,7 +23,7 @@ public record BenchmarkClusterConfig(
     /** The number of ports reserved for each node. Aeron needs all of them, and the other systems need one. */
     public static final int PORTS_PER_NODE = 5;
 
-    /** Returns the first of the ports that are reserved for a node. */
+    /** Returns a node's main port, which is the first of the ports reserved for it. */
     public int port(int node) {
         return port(node, 0);
     }

@@ -1,8 +1,8 @@
 package dev.coracle.race;
 
 /**
- * One benchmark configuration, which is one row of the results. It is measured once in each turn (repetition) of each
- * round.
+ * One benchmark configuration, which is one row of the results. It is measured repeatedly in each round of the
+ * benchmark.
  *
  * @param afterSeconds the minimum time that the implementation has been under load before the measurement
  * @param load the concurrency or rate of the requests

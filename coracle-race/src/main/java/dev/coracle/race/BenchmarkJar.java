@@ -12,8 +12,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The jar that a system under test runs, whose manifest lists the libraries in the adjacent {@code lib} directory.
- * SOFAJRaft has a separate jar, because it is incompatible with the other systems' libraries.
+ * The jar from which a benchmarked system's processes are started. Its manifest lists the libraries in the adjacent
+ * {@code lib} directory. SOFAJRaft has a separate jar, because it is incompatible with the other systems' libraries.
  */
 public record BenchmarkJar(Path jar) {
     /** The heap options for a process that runs all nodes. They are the same for every system under test. */
@@ -24,7 +24,7 @@ public record BenchmarkJar(Path jar) {
     private static final List<String> OPENS_FOR_AERON = List.of(
             "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED", "--add-opens=java.base/java.util.zip=ALL-UNNAMED");
 
-    /** Returns the program of a system under test, at the location where the build puts it. */
+    /** Returns the jar that runs the given system under test, at the location where the build puts it. */
     public static BenchmarkJar of(SystemUnderTest contestant) {
         Path own = ownJar();
         return new BenchmarkJar(
@@ -64,8 +64,8 @@ public record BenchmarkJar(Path jar) {
     }
 
     /**
-     * Returns the command line that starts a JVM with the given main class. The {@code site} is encoded as further
-     * program arguments, after {@code arguments}.
+     * Returns the command line that starts a JVM with the given main class. The cluster settings in {@code site} are
+     * appended to the program's {@code arguments}.
      */
     public List<String> command(
             List<String> jvmOptions, Class<?> main, List<String> arguments, BenchmarkClusterConfig site) {
@@ -81,8 +81,8 @@ public record BenchmarkJar(Path jar) {
     }
 
     /**
-     * Returns the version of a library according to the jar's manifest. The lib directory may also contain versions
-     * from earlier builds.
+     * Returns the version of a library as listed in the jar's manifest. The files in the lib directory are not used for
+     * this, because earlier builds may have left other versions there.
      */
     public String version(String artifact) {
         try (JarFile file = new JarFile(jar.toFile())) {

@@ -76,8 +76,8 @@ public record BenchmarkPlan(
     }
 
     /**
-     * Returns all requested configurations, including unsupported ones. Configurations that are compared with each
-     * other are adjacent.
+     * Returns all benchmark configurations that this plan requests, even those that a system does not support.
+     * Configurations whose results are compared are next to each other in the list.
      */
     List<BenchmarkConfiguration> cells() {
         List<BenchmarkConfiguration> cells = new ArrayList<>();
@@ -102,8 +102,8 @@ public record BenchmarkPlan(
     }
 
     /**
-     * Splits the systems under test into lists of systems that run at the same time. Side-by-side mode yields a single
-     * list, and the other modes yield one list per system. A system that supports none of the requested configurations
+     * Groups the systems under test by which of them are started together. In {@code SIDE_BY_SIDE} mode all are in one
+     * group, and otherwise each is in a group of its own. A system that supports none of the requested configurations
      * is omitted.
      */
     List<List<SystemUnderTest>> heats() {
@@ -116,9 +116,9 @@ public record BenchmarkPlan(
     }
 
     /**
-     * Returns the configurations to measure after {@code afterSeconds} of load, in the order for one pass over them. In
-     * side-by-side mode every second pass is reversed, so that no configuration always runs after the one that it is
-     * compared with.
+     * Returns the configurations whose warm-up time is {@code afterSeconds}, in the order in which to measure them.
+     * They are measured in several passes. In {@code SIDE_BY_SIDE} mode every second pass is reversed, so that the
+     * order does not bias the comparison.
      *
      * @param turn the 0-based number of the pass, counted across all rounds
      */

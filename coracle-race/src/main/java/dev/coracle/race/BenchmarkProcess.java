@@ -97,7 +97,10 @@ public final class BenchmarkProcess {
         throw new BenchmarkFailedException("a process did not answer in " + PATIENCE.toSeconds() + " s");
     }
 
-    /** Describes the exit status and the last output of a process that has exited, as the end of a sentence. */
+    /**
+     * Waits for the process to exit, and returns a phrase such as "failed with status 1", followed by its last lines of
+     * output.
+     */
     public String failure() throws InterruptedException {
         String status = "failed with status " + process.waitFor();
         outputEnded.await();

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The main class of a child process that the benchmark starts for one of the compared systems. The process runs all of
- * the cluster's nodes, one node, or no node, and executes each {@link ChildProcessCommand} that the benchmark sends.
+ * the cluster's nodes, one node, or only the client. It executes each {@link ChildProcessCommand} that the benchmark
+ * sends.
  *
  * <p>This class uses only the JDK, because it must run on the class path of each compared system. The process has no
  * orderly shutdown: the benchmark kills it.

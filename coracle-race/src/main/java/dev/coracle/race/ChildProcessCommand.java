@@ -5,7 +5,10 @@ package dev.coracle.race;
  * responds with one line.
  */
 sealed interface ChildProcessCommand {
-    /** The target value that selects the client instead of a node. */
+    /**
+     * A special value for a command's {@code target}, which sends requests through the remote client instead of
+     * directly to a node.
+     */
     int CLIENT = -1;
 
     /**
@@ -55,8 +58,8 @@ sealed interface ChildProcessCommand {
     }
 
     /**
-     * A command that kills the leader's process. The response is the nanoseconds until {@code target}, a node or the
-     * client, next acknowledges a write.
+     * A command that kills the leader's process. The response is the failover time: the nanoseconds until a write
+     * through {@code target} (a node or the client) succeeds again.
      */
     record Kill(int target, long leaderPid) implements ChildProcessCommand {
         @Override

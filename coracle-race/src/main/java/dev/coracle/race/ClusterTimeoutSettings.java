@@ -6,11 +6,14 @@ import java.time.Duration;
 public enum ClusterTimeoutSettings {
     /** The implementation's default timeouts. */
     USUAL,
-    /** Gives every implementation the election timeout {@link #ELECTION}. Used when the leader is killed. */
+    /**
+     * Gives every implementation the same election timeout, {@link #ELECTION}, so that their failover times can be
+     * compared.
+     */
     EQUAL,
     /**
-     * Long timeouts, for processes that are suspended between measurements. Implementations that would elect a new
-     * leader because of a suspension get timeouts of {@link #PAUSE}.
+     * Very long timeouts ({@link #PAUSE}) for clusters that are suspended between measurements. They are set in those
+     * implementations that would otherwise elect a new leader on resuming.
      */
     LONG;
 
@@ -18,8 +21,8 @@ public enum ClusterTimeoutSettings {
     public static final Duration ELECTION = Duration.ofSeconds(1);
 
     /**
-     * The longest time for which a cluster may be suspended. A much longer timeout would overflow in SOFAJRaft, which
-     * multiplies the number of milliseconds by 90 in an {@code int}.
+     * The longest time for which a cluster may be suspended, which is also used as its nodes' timeout. It cannot be
+     * much longer, because SOFAJRaft multiplies the timeout's milliseconds by 90 in an {@code int}.
      */
     public static final Duration PAUSE = Duration.ofHours(6);
 }

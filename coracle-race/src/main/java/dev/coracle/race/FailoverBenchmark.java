@@ -11,7 +11,9 @@ import java.util.concurrent.ThreadLocalRandom;
  * measures the outage.
  */
 final class FailoverBenchmark {
-    /** A load with the low write rate at which {@link FailoverTimeMeter} measures a failover. */
+    /**
+     * A light write load. Its rate equals that of the writes which {@link FailoverTimeMeter} sends during a failover.
+     */
     static final LoadProfile LIGHT_LOAD =
             LoadProfile.random((int) Duration.ofSeconds(1).dividedBy(FailoverTimeMeter.GAP));
 

@@ -26,7 +26,7 @@ final class FailoverTimeMeter {
     private final Supplier<CompletableFuture<?>> write;
     private final LoadGeneratorClock waiter;
 
-    /** Creates a measurement that calls {@code write} to send each write. */
+    /** Creates a meter that calls {@code write} to send each write. */
     FailoverTimeMeter(Supplier<CompletableFuture<?>> write, LoadGeneratorClock waiter) {
         this.write = write;
         this.waiter = waiter;

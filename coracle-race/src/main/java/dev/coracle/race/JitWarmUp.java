@@ -13,8 +13,8 @@ final class JitWarmUp {
     private static final Duration SLICE = Duration.ofSeconds(1);
 
     /**
-     * The lowest number of requests per second that any system under test is expected to reach, even one that syncs the
-     * disk for each command.
+     * The lowest request rate that is expected of any system under test. It determines the time limit for the warm-up
+     * requests.
      */
     private static final int LEAST_PER_SECOND = 200;
 

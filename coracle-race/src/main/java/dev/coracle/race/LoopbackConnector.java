@@ -20,7 +20,8 @@ public final class LoopbackConnector {
                     socket.setTcpNoDelay(true);
                     return socket;
                 }
-                // Nothing listens on that port yet, and the system has connected the socket to itself.
+                // Nothing listens on that port yet, and the operating system happened to pick it as the local port. The
+                // socket is thus connected to itself, so close it and retry.
                 socket.close();
             } catch (ConnectException e) {
                 Thread.sleep(POLL_MILLIS);

@@ -24,7 +24,7 @@ public final class MeasuringLoadGenerator {
     private final Supplier<CompletableFuture<?>> request;
     private @Nullable Throwable firstFailure;
 
-    /** The latencies of all open-loop runs so far. */
+    /** The latencies of all measurements so far in which requests arrived at random times (open loop). */
     private final LatencyHistogram latencies = new LatencyHistogram();
 
     /** Creates a meter that calls {@code request} to send each request. */
@@ -55,8 +55,8 @@ public final class MeasuringLoadGenerator {
 
     /**
      * Runs a closed-loop load with a fixed number of concurrent callers. Each caller sends its next request as soon as
-     * its own response arrives. In contrast, the closed loop of {@link #measure} always waits for the response to the
-     * oldest request.
+     * its own response arrives. Use this instead of {@link #measure} if responses may arrive out of order, because that
+     * method always waits for the oldest request.
      */
     public BenchmarkSample measureIndependent(int callers, long millis) throws InterruptedException {
         awaitFirstAnswer();
@@ -126,9 +126,8 @@ public final class MeasuringLoadGenerator {
     }
 
     /**
-     * Returns the total CPU time of all child processes of this process's parent, which include this process. The
-     * processes of other systems under test are among them. They are suspended, so their CPU time does not grow during
-     * a measurement.
+     * Returns the total CPU time of this process and its siblings, that is, of all child processes of the benchmark.
+     * Siblings that belong to other systems under test are suspended, so they add nothing during a measurement.
      */
     private static long processorNanos() {
         return ProcessHandle.current().parent().stream()

@@ -19,6 +19,6 @@ interface PrintableResults {
     /** Returns the table of results. */
     MarkdownTable table();
 
-    /** Returns the problems that make a system's results less reliable, each as a clause. */
+    /** Returns a short description of each problem that makes a system's results less reliable. */
     List<String> troubles(SystemUnderTest contestant);
 }

@@ -5,7 +5,7 @@ import static dev.coracle.race.BenchmarkReportPrinter.format;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Formats the throughput and latency results of a {@link ThroughputAndLatencyBenchmark} benchmark as a table. */
+/** Formats the results of a {@link ThroughputAndLatencyBenchmark} as a table. */
 final class ResultTable implements PrintableResults {
     private static final List<String> FIGURES = List.of(
             "requests a second",
@@ -79,8 +79,8 @@ final class ResultTable implements PrintableResults {
     }
 
     /**
-     * Formats the ratio of two configurations' rates. Returns the empty string if the ratio is meaningless, as for an
-     * open-loop load, whose rate is an input.
+     * Formats the throughput ratio of two benchmark configurations. Returns an empty string if the ratio is
+     * meaningless, for example because requests were sent at a preset rate.
      */
     private String ratio(BenchmarkConfiguration dividend, BenchmarkConfiguration divisor) {
         MedianAndRange ratio = results.ratio(dividend, divisor);

@@ -91,7 +91,7 @@ public enum SystemUnderTest {
     }
 
     /**
-     * Returns a phrase that describes the configurations that this system supports. The caller appends it to a message.
+     * Describes, for a message to the user, which request types and caller locations can be measured for this system.
      */
     String scope() {
         if (this == DISK) {

@@ -2,9 +2,9 @@
  * The {@code race} command, a benchmark that runs the same load against Coracle and other Raft implementations, each in
  * its own processes.
  *
- * <p>{@code BenchmarkOptions} creates a {@code Plan}. {@code Race} or {@code FailoverBenchmark} executes the plan by sending
- * commands to one {@code Cluster} per implementation, whose processes each run a {@code Trial}. {@code Report} prints
- * the results.
+ * <p>{@code BenchmarkOptions} creates a {@code BenchmarkPlan}, which {@code ThroughputAndLatencyBenchmark} or
+ * {@code FailoverBenchmark} executes. Each implementation gets a {@code BenchmarkCluster}, whose child processes run
+ * {@code BenchmarkProcessMain}. {@code BenchmarkReportPrinter} prints the results.
  */
 @NullMarked
 package dev.coracle.race;

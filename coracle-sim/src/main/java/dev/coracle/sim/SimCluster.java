@@ -25,9 +25,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A deterministic simulation of a cluster of Raft nodes. A single thread runs the tasks (agents) that a real node runs
- * on separate threads, in an order that the seed determines. A slow disk is simulated by not running the task that
- * writes the log. The same seed and the same calls always produce the same run.
+ * A deterministic simulation of a cluster of Raft nodes. The tasks (agents) that would normally have their own threads
+ * all run on one thread, in an order that the random seed determines. A slow disk is simulated by not running the task
+ * that writes the log. The same seed and the same calls always produce the same run.
  */
 public final class SimCluster {
     /** The length of a tick. An election timeout is ten ticks. */

@@ -27,7 +27,10 @@ public final class SimLogStore implements LogStore, SimStorage {
             @Nullable HardState hardState,
             @Nullable SnapshotMetadata snapshot) {}
 
-    /** The parts of a group's durable state that determine whether syncing a new hard state can be deferred. */
+    /**
+     * A summary of what a group has synced to disk. It is used to decide whether a new hard state needs an immediate
+     * sync.
+     */
     private static final class Durable {
         private HardState hardState = HardState.EMPTY;
         private long newestSnapshot;

@@ -15,7 +15,7 @@ import java.util.Random;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Simulated clients that write numbers and read on random nodes, and check the results and the final state. */
+/** Simulated clients that send writes and reads to random nodes, and check the results and the final state. */
 final class SimulatedClientWorkload {
     private static final long PATIENCE_NANOS = 500_000_000;
 

@@ -30,8 +30,8 @@ final class EntryHeaderWriter {
     private EntryType type = EntryType.NORMAL;
 
     /**
-     * The encoded start of an entry header for the current {@code term} and {@code type}, packed into a {@code long}.
-     * It contains everything that precedes the index value.
+     * The cached first bytes of an encoded entry header, packed into a {@code long}. They hold everything before the
+     * index's value, and so change only with {@code term} or {@code type}.
      */
     private long firstWord;
 

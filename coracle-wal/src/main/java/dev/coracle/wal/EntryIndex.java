@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class EntryIndex {
     /**
-     * The approximate distance in bytes between two indexed entries. It limits how much of a segment must be scanned to
-     * find an entry.
+     * The approximate distance in bytes between two log entries whose file positions are remembered. It limits how much
+     * of a segment must be scanned to find an entry.
      */
     static final int SPACING_BYTES = 64 << 10;
 

@@ -98,7 +98,7 @@ final class LogReplay {
 
     private HardState state = HardState.EMPTY;
 
-    /** The commit index of the second-to-last hard state. */
+    /** The commit index in the second-to-last hard state record read so far. */
     private long earlierCommit;
 
     private final Set<EntryId> snapshots = new LinkedHashSet<>();

@@ -49,8 +49,8 @@ final class MultiSegmentReader {
     private final @Nullable LastSyncedPosition mark;
 
     /**
-     * The position in {@code segments} of the segment in which the last recorded sync ended. If that segment is
-     * missing, the value is {@code segments.size()} if it would directly follow the last segment, and -1 otherwise.
+     * The index in {@code segments} of the file in which the log's last sync ended. If that file is missing, the value
+     * is {@code segments.size()} if it would be the next segment, and -1 otherwise.
      */
     private final int markedSegment;
 

@@ -30,7 +30,7 @@ final class SnapshotFileReader {
      */
     private static final int MAX_METADATA_BYTES = 1 << 20;
 
-    /** The shift for the tenth byte of a varint, which contributes only one bit. */
+    /** The bit position of a varint's tenth and last byte. Only one bit of that byte fits into a {@code long}. */
     private static final int LAST_SHIFT = 63;
 
     private static final int VARINT = 0;

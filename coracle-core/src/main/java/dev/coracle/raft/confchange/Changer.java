@@ -180,8 +180,8 @@ public final class Changer {
         }
 
         /**
-         * Removes the node from the incoming voters, the learners and the future learners, but not from the outgoing
-         * voters.
+         * Removes the node from the incoming voters, from the learners, and from the nodes that become learners after
+         * joint consensus. If it is an outgoing voter, it remains one.
          */
         private void leaveSets(long id) {
             voters = voters.without(id);

@@ -17,9 +17,9 @@ public final class Joint {
     }
 
     /**
-     * Returns the highest index that both the incoming and the outgoing voters have committed. Each set must store the
-     * index on a majority and in two commit groups, such as data centers. For the exceptions, see
-     * {@link Majority#committedIndex(IdSet, AckedIndexes, Groups)}.
+     * Returns the commit index of a joint configuration whose voters are assigned to commit groups, such as data
+     * centers. Among both the incoming and the outgoing voters, an entry must be stored on a majority and in two
+     * groups. For the exceptions, see {@link Majority#committedIndex(IdSet, AckedIndexes, Groups)}.
      */
     public static long committedIndex(IdSet incoming, IdSet outgoing, AckedIndexes acked, Groups groups) {
         return Math.min(

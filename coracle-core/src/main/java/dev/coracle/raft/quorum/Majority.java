@@ -9,7 +9,7 @@ import java.util.Locale;
  * a joint configuration with no outgoing voters.
  */
 public final class Majority {
-    /** The commit index of an empty set of voters, which is printed as "∞". */
+    /** The commit index of an empty set of voters, which is defined to commit every entry. It is printed as "∞". */
     public static final long EVERYTHING = Long.MAX_VALUE;
 
     private Majority() {}
@@ -59,8 +59,8 @@ public final class Majority {
             } else if (group == firstGroup) {
                 firstIndex = Math.max(firstIndex, index);
             } else if (index > firstIndex) {
-                // This voter's commit group now has the highest acknowledged index. The previous highest index becomes
-                // the second highest.
+                // This voter's commit group (such as a data center) is further ahead than any group seen so far. The
+                // previously leading group moves to second place.
                 secondIndex = firstIndex;
                 firstGroup = group;
                 firstIndex = index;
@@ -74,7 +74,9 @@ public final class Majority {
         return allGrouped ? committed : lowest;
     }
 
-    /** Checks whether the voters are in at least two commit groups. An empty set passes. */
+    /**
+     * Returns true if the voters belong to at least two commit groups, such as data centers, or if there are no voters.
+     */
     public static boolean spansGroups(IdSet voters, Groups groups) {
         long found = 0;
         for (int i = 0; i < voters.size(); i++) {
@@ -98,8 +100,8 @@ public final class Majority {
     }
 
     /**
-     * Returns the current result of a vote among the given voters (§5.2), ignoring other nodes. An empty set always
-     * wins.
+     * Returns the current result of a vote among the given voters (§5.2), ignoring other nodes. If there are no voters,
+     * the vote counts as won.
      */
     public static VoteResult voteResult(IdSet voters, Votes votes) {
         int size = voters.size();
@@ -155,7 +157,10 @@ public final class Majority {
         return text.toString();
     }
 
-    /** Returns the bar length for each voter, which is the number of voters that have acknowledged a lower index. */
+    /**
+     * Returns the length of each voter's bar in the chart that {@code describe} prints. It is the number of voters that
+     * have acknowledged a lower index.
+     */
     private static int[] bars(IdSet voters, AckedIndexes acked) {
         int size = voters.size();
         int[] bars = new int[size];

@@ -8,7 +8,7 @@ import java.util.Arrays;
 public final class CommitGroups implements Groups {
     private IdSet ids = IdSet.EMPTY;
 
-    /** The commit group of each member, in the same order as {@link #ids}. No element is 0. */
+    /** The commit group (such as a data center) of each member, in the same order as {@link #ids}. No element is 0. */
     private long[] groups = {};
 
     /** Creates an assignment in which no member has a group. */
@@ -20,7 +20,7 @@ public final class CommitGroups implements Groups {
         return position < 0 ? 0 : groups[position];
     }
 
-    /** Assigns a member to a commit group. Group 0 removes the member's assignment. */
+    /** Assigns a member to a commit group, such as a data center. Group 0 removes the member's assignment. */
     public void assign(long id, long group) {
         remove(id);
         if (group == 0) {
@@ -34,7 +34,7 @@ public final class CommitGroups implements Groups {
         groups = longer;
     }
 
-    /** Takes a member out of its group, if it has one. */
+    /** Removes a member's assignment to a commit group, such as a data center, if it has one. */
     public void remove(long id) {
         int position = ids.positionOf(id);
         if (position < 0) {
@@ -46,7 +46,7 @@ public final class CommitGroups implements Groups {
         groups = shorter;
     }
 
-    /** Takes all members out of their groups. */
+    /** Removes all assignments of members to commit groups, such as data centers. */
     public void clear() {
         ids = IdSet.EMPTY;
         groups = new long[0];

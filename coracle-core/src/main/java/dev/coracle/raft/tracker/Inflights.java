@@ -12,8 +12,8 @@ public final class Inflights {
     private static final int INITIAL_CAPACITY = 4;
 
     /**
-     * The maximum number of in-flight appends. It may be lowered below {@link #count}, which keeps the window full
-     * until enough are acknowledged.
+     * The maximum number of unacknowledged appends. If it is lowered below the current {@link #count}, no more appends
+     * can be added until enough have been acknowledged.
      */
     private int maxMessages;
 
@@ -107,7 +107,7 @@ public final class Inflights {
         return 2L * Long.BYTES * indexes.length;
     }
 
-    /** Frees the window's buffers if it is empty. */
+    /** Frees the buffers if no append is in flight. */
     public void freeBuffer() {
         if (count == 0) {
             indexes = new long[0];

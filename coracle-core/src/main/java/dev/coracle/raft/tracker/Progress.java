@@ -64,7 +64,10 @@ public final class Progress {
      */
     private final Inflights inflights;
 
-    /** Creates the progress of a member whose log is unknown, to be probed starting at {@code next}. */
+    /**
+     * Creates the replication state for a member about whose log nothing is known yet. The first append to it will
+     * start at index {@code next}.
+     */
     public Progress(long next, Inflights inflights) {
         Check.that(next > 0, "next %d of a new member must be positive", next);
         this.next = next;
@@ -81,7 +84,10 @@ public final class Progress {
         return next;
     }
 
-    /** Returns whether the leader is probing the member, pipelining appends to it, or sending it a snapshot. */
+    /**
+     * Returns the replication mode for this member: probing with single appends, pipelining appends, or sending a
+     * snapshot.
+     */
     public ProgressState state() {
         return state;
     }
@@ -149,8 +155,8 @@ public final class Progress {
     }
 
     /**
-     * Switches to probing. The first probe starts after the match index, or after the snapshot's index if a snapshot
-     * was being sent.
+     * Switches to probing, in which the leader sends one append at a time until the member accepts one. The first probe
+     * starts after the match index, or after the snapshot's index if a snapshot was being sent.
      */
     public void becomeProbe() {
         // If a snapshot has been sent or is being sent, probe from the entry after that snapshot. In all other cases
@@ -237,8 +243,8 @@ public final class Progress {
     }
 
     /**
-     * Checks whether sending the given commit index could advance the member's commit index. It cannot if the member
-     * has already been sent that commit index, or one that covers all entries sent to it so far.
+     * Checks whether sending the given commit index could advance the member's commit index. The result is false if
+     * that index was already sent, or if the member was already told that all entries sent to it are committed.
      */
     public boolean canBumpCommit(long commit) {
         return commit > sentCommit && sentCommit < next - 1;

@@ -59,7 +59,7 @@ public final class ProgressTracker implements AckedIndexes {
         return bytes;
     }
 
-    /** Frees the buffers of all empty in-flight windows. */
+    /** Frees the buffers that track unacknowledged appends, for each member that has no such appends. */
     public void freeInflightBuffers() {
         for (Progress each : progress) {
             each.inflights().freeBuffer();

@@ -50,7 +50,7 @@ public final class Accounts
     /** A query for the number of an account's bookings (balance changes). */
     public record Bookings(String account) implements Request {}
 
-    /** The event published for each balance change. Bookings are numbered per account. */
+    /** The event that is published for each balance change. {@code number} counts the changes to the account. */
     public record Booked(String account, long number, long cents) {}
 
     /** The state of one account: its balance in cents, and the number of changes to that balance so far. */
@@ -125,7 +125,7 @@ public final class Accounts
         throw new CommandRefusedException(request + " is not allowed");
     }
 
-    /** Refunds a credit that was returned because its target account does not exist. */
+    /** Refunds a transfer whose {@code Credit} message has come back, because the target account does not exist. */
     @Override
     public Optional<Request> onReturned(Returned message) {
         return message.commandFor(SHARDS).map(Credit.class::cast).map(Credit::refund);

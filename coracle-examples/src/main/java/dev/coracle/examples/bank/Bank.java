@@ -32,7 +32,7 @@ public final class Bank {
     private final Shards<Accounts.Request, Long> shards;
     private final Path statement;
 
-    /** Creates a client. {@code statement} is the file to which the hosts publish the bookings. */
+    /** Creates a client. {@code statement} is the file to which the hosts publish the balance changes (bookings). */
     public Bank(HostClient client, Path statement) {
         this.client = client;
         this.statement = statement;
@@ -99,9 +99,9 @@ public final class Bank {
     }
 
     /**
-     * Reads the published amounts in cents, keyed by account and booking number. After a restore from a backup, booking
-     * numbers can be reused. In that case the later booking, which has the greater event ID, replaces the one that was
-     * lost.
+     * Reads the published balance changes (bookings), and returns their amounts in cents by account and booking number.
+     * A restore from a backup loses recent bookings, and their numbers are then reused. If a number occurs twice, the
+     * booking with the greater event ID counts.
      */
     private static Map<String, Long> readStatement(Path file) throws IOException {
         Map<String, Long> cents = new HashMap<>();

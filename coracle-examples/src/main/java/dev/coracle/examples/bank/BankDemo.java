@@ -54,9 +54,8 @@ public final class BankDemo implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        // Load a RocksDB class now, so that the demo fails early if the library is missing. The distribution does not
-        // include RocksDB, and the error message that explains how to add it is printed only if this process fails, not
-        // a child process.
+        // Load a RocksDB class now, because the distribution does not include that library. If it is missing, this
+        // process fails with a message that explains how to add it. A child process would fail without that message.
         Class<?> unused = RocksDB.class;
         Signals.onStop(Thread.currentThread()::interrupt);
         Path folder = Files.createTempDirectory("coracle-bank-");
@@ -90,7 +89,7 @@ public final class BankDemo implements Callable<Integer> {
                 payers.await(REQUESTS);
                 hosts.kill(victim);
                 payers.await(REQUESTS);
-                // Slow the payers down, because the restarting hosts need the CPU.
+                // Slow down the simulated customers, because the restarting hosts need the CPU.
                 payers.setPause(Duration.ofMillis(500));
                 deploy(hosts, client, victim);
                 payers.setPause(Duration.ZERO);

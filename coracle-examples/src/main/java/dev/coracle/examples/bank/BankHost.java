@@ -16,7 +16,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * One host of the bank. It publishes the bookings as lines of a file, and runs until its input ends.
+ * One host of the bank. It appends each balance change to a file, and runs until its standard input is closed.
  *
  * @deprecated the demo uses {@link dev.coracle.examples.ledger.LedgerHost}
  */
@@ -26,12 +26,12 @@ public final class BankHost {
 
     private BankHost() {}
 
-    /** Returns the bookings file that all hosts share. */
+    /** Returns the file to which all hosts append the accounts' balance changes. */
     static Path statement(Path dataDirectory) {
         return dataDirectory.resolveSibling("bookings.txt");
     }
 
-    /** Adds the accounts to a host, with a publisher that appends the bookings to a file. */
+    /** Configures a host to run the account shards, and to append their balance changes to a file. */
     public static RaftHostBuilder declare(RaftHostBuilder host, Path statement) {
         return host.shards(Accounts.SHARDS.name(), Accounts.TYPE, SHARDS)
                 .publisher(Accounts.BOOKINGS, Publisher.blocking(events -> append(events, statement)));

@@ -1,4 +1,7 @@
-/** A bank on shards: transfers as messages, holds as timers, and bookings as events. */
+/**
+ * A sharded bank. Transfers are messages between shards, timers release money that is on hold, and each balance change
+ * is published as an event.
+ */
 @NullMarked
 package dev.coracle.examples.bank;
 

@@ -32,8 +32,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * The command {@code demo}: starts three memstore processes, kills the one that leads in the middle of a thousand writes,
- * and checks that nothing that was acknowledged is lost.
+ * The {@code demo} command. It starts three members of the example key-value store (memstore), kills the leader halfway
+ * through a thousand writes, and checks that no acknowledged write is lost.
  */
 @Command(
         name = "demo",
@@ -127,7 +127,8 @@ public final class Demo implements Callable<Integer> {
 
     private int demonstrate(Path folder) throws IOException {
         Signals.onStop(Thread.currentThread()::interrupt);
-        // Kill the members on any other exit too, for example on a JVM that cannot handle signals.
+        // Also kill the member processes from a shutdown hook, in case the signal handler does not run. Some JVMs do
+        // not support signal handlers.
         Runtime.getRuntime().addShutdownHook(new Thread(() -> members.forEach(MemstoreProcess::kill), "demo-kill"));
         int status = INTERRUPTED;
         try {
@@ -324,7 +325,8 @@ public final class Demo implements Callable<Integer> {
         long begin = System.nanoTime();
         List<Integer> lost = new ArrayList<>();
         for (int key : writers.acknowledged()) {
-            // Read from each member in turn, since every member must return what any member has acknowledged.
+            // Read from the members in turn, because a write that one member has acknowledged must be visible on all of
+            // them.
             MemstoreHttpClient.Answer answer = web.get(members.get(key % members.size()), "/store/" + key);
             if (!answer.isOk() || !answer.text().equals(ConcurrentWriteWorkload.value(key))) {
                 lost.add(key);
@@ -357,8 +359,8 @@ public final class Demo implements Callable<Integer> {
     }
 
     private void offer() throws InterruptedException, DemoFailedException {
-        // Print the leader's URL, because its status page shows the writes and the outage. The killed member lost that
-        // history when it restarted.
+        // Print the leader's URL, because its status page shows the demo's writes and the failover. The page of the
+        // restarted member would not show them.
         print(
                 "The cluster stays up until Ctrl+C. See it at %s/ in a browser, or try in another terminal:",
                 leader(members).url());

@@ -17,8 +17,8 @@ import java.util.OptionalLong;
  */
 public final class MemstoreHttpClient {
     /**
-     * An HTTP timeout that is slightly longer than the time after which a member fails a request itself, so that the
-     * client receives the member's error.
+     * The HTTP timeout. It is slightly longer than the members' own request timeout, so that the client receives a
+     * member's error response instead of timing out first.
      */
     public static final Duration PATIENT = Duration.ofSeconds(7);
 

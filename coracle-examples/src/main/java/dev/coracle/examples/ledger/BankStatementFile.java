@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 
-/** The file to which all hosts publish their bookings. */
+/** The file to which all hosts append the accounts' balance changes (bookings). */
 record BankStatementFile(Path file) {
     /**
      * Appends bookings to the file, one per line. Each line is written in one call, so that the lines of several
@@ -28,7 +28,7 @@ record BankStatementFile(Path file) {
         }
     }
 
-    /** Returns the bookings in the order of their event IDs, without duplicate events. */
+    /** Returns the published balance changes (bookings) in the order of their event IDs, without duplicate events. */
     List<Booking> read() throws IOException {
         return Files.readAllLines(file).stream()
                 .filter(line -> line.endsWith(" ."))

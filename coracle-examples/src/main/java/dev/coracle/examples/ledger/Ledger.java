@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The bank's client, which opens the accounts, starts the payers, and audits the balances. */
+/** The bank's client, which opens the accounts, starts the simulated customers, and audits the balances. */
 public final class Ledger {
     /** The timeout for any operation on the hosts. */
     public static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -36,7 +36,7 @@ public final class Ledger {
     private final BankStatementFile statement;
     private final BalanceAuditor audit = new BalanceAuditor();
 
-    /** Creates a client. {@code statement} is the file to which the hosts publish the bookings. */
+    /** Creates a client. {@code statement} is the file to which the hosts publish the balance changes (bookings). */
     public Ledger(HostClient client, Path statement) {
         this.client = client;
         this.statement = new BankStatementFile(statement);
@@ -93,7 +93,7 @@ public final class Ledger {
 
     /**
      * Waits until no money is in transit, and checks the total balance and the published bookings. If this ledger
-     * opened the accounts, each balance must also match the responses that the payers received.
+     * opened the accounts, each balance must also match the responses that the simulated customers received.
      *
      * @return the number of bookings
      * @throws IOException if anything is missing or duplicated

@@ -25,7 +25,7 @@ public final class LedgerHost {
 
     private LedgerHost() {}
 
-    /** Returns the file of published bookings, which is next to the hosts' data directories. */
+    /** Returns the file of published balance changes, which is next to the hosts' data directories. */
     public static Path statement(Path dataDirectory) {
         return dataDirectory.resolveSibling("bookings.txt");
     }

@@ -26,12 +26,18 @@ import java.util.concurrent.locks.LockSupport;
  * After each request, a client also resends an earlier request, and checks that the response equals the original one.
  */
 public final class TransferWorkload {
-    /** The number of completed requests that each payer keeps for resending. */
+    /**
+     * The number of completed requests that each simulated customer remembers, so that it can send them again as
+     * duplicates.
+     */
     private static final int KEPT = 256;
 
     private static final int RETRY_MILLIS = 50;
 
-    /** A completed request with its response, which is a booking or a refusal's message. */
+    /**
+     * A completed request and its response. The response is the resulting balance change, or the error message if the
+     * request was refused.
+     */
     private record Answered(String from, Request request, Once key, Object answer) {}
 
     private final Entities<Account> accounts;
@@ -73,8 +79,8 @@ public final class TransferWorkload {
     }
 
     /**
-     * Sends one random request. Some requests are meant to fail: a few are paid from the fee account, which often lacks
-     * the money, and a few are transfers to a nonexistent account, which are refunded.
+     * Sends one random request. A few requests are meant to fail. Some draw on the bank's fee account, which often has
+     * too little money. Others transfer money to a nonexistent account, and are refunded.
      */
     private Answered pay() {
         ThreadLocalRandom random = ThreadLocalRandom.current();
@@ -122,7 +128,7 @@ public final class TransferWorkload {
         }
     }
 
-    /** Sets how long each payer waits between requests. The default is no wait. */
+    /** Sets how long each simulated customer waits between requests. The default is no wait. */
     public void setPause(Duration time) {
         pause = time;
     }
@@ -133,8 +139,8 @@ public final class TransferWorkload {
     }
 
     /**
-     * Stops the payers, and waits for the pending requests. Fails if a request got no response, or two different
-     * responses.
+     * Stops the simulated customers, and waits for the pending requests. Fails if a request got no response, or two
+     * different responses.
      */
     public void finish() throws IOException, InterruptedException {
         stop();

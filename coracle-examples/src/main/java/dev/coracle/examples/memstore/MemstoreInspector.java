@@ -13,7 +13,7 @@ import dev.coracle.server.MemstoreCommand;
 public final class MemstoreInspector {
     private MemstoreInspector() {}
 
-    /** An inspector that knows memstore's commands. */
+    /** Returns a data directory inspector that can decode the memstore example's commands. */
     public static Inspector<?> create() {
         return MemstoreCommand.inspector();
     }

@@ -3,7 +3,7 @@ package dev.coracle.examples.raftexample;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Parses numbers as Go's {@code ParseUint} does when the string's prefix determines the base. */
+/** Parses numbers like Go's {@code ParseUint} with base 0, where a prefix such as {@code 0x} selects the base. */
 final class GoCompatibleNumberParser {
     private GoCompatibleNumberParser() {}
 

@@ -82,8 +82,8 @@ final class KeyValueApi implements AutoCloseable {
     KeyValueApi(RaftexampleNode node, RaftexampleOptions options) throws IOException {
         this.node = node;
         this.options = options;
-        // Use at most a quarter of the free file descriptors. The Raft port may use half of them, and the log needs
-        // some too.
+        // Let HTTP connections use at most a quarter of the free file descriptors. The Raft port may use half of them,
+        // and the log needs some too.
         int maxConnections = Math.min(MOST_CONNECTIONS, FileDescriptorCounter.free() / 4);
         var bound = new ServerBootstrap()
                 .group(threads)
@@ -159,8 +159,8 @@ final class KeyValueApi implements AutoCloseable {
                         }
                         ignore(context.writeAndFlush(sent).addListener(written -> {
                             open.arriveAndDeregister();
-                            // Read the next request only now, so that responses cannot pile up for a client that does
-                            // not read them.
+                            // Read the next request only after this response has been written, so that responses cannot
+                            // pile up for a client that does not read them.
                             if (staysOpen && written.isSuccess()) {
                                 waiting = true;
                                 context.read();

@@ -22,11 +22,11 @@ import org.jspecify.annotations.Nullable;
 
 /** The replicated key-value map. Only the thread that applies entries modifies it; any thread may read it. */
 final class KeyValueStore implements StateMachine {
-    /** Is notified of applied entries, on the thread that applies them. */
+    /** A listener for applied entries. It is called on the thread that applies them. */
     interface Listener {
         /**
-         * Called after a log entry has been applied. {@code tag} is the bytes that follow the key and value in the
-         * entry, which identify the request that proposed it.
+         * Called after a log entry has been applied. {@code tag} identifies the request that proposed the entry, and is
+         * stored in the entry after the key and value.
          */
         void applied(byte[] tag);
 

@@ -84,7 +84,8 @@ final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
     private final AutoCloseable agents;
 
     /**
-     * The writes proposed on this node and not yet applied, keyed by the tag that follows the value in their entries.
+     * The writes that were proposed on this node and are not yet applied. The key is a unique tag that is also stored
+     * in the write's log entry.
      */
     private final Map<Bytes, CompletableFuture<Void>> writes = new ConcurrentHashMap<>();
 
@@ -149,9 +150,9 @@ final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
                     .snapshotEntries(SNAPSHOT_ENTRIES)
                     .catchUpEntries(CATCH_UP_ENTRIES)
                     .maxProposalBytes(MOST_ENTRY_BYTES)
-                    // Disable check-quorum. With it, a node ignores vote requests while it has a leader. A node of the
-                    // Go implementation that has a higher term ignores the current leader, so it can rejoin only
-                    // through an election.
+                    // Disable check-quorum, which would make this node ignore vote requests while it has a leader. A Go
+                    // node whose term is higher than the leader's could then never rejoin, because it needs an election
+                    // to do so.
                     .checkQuorum(false)
                     .bootstrap(options.join ? List.of() : firstMembers(options.peers.size()))
                     .build();
@@ -272,7 +273,8 @@ final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
         public void failed(Failure failure) {
             boolean elsewhere = failure.kind() == Failure.Kind.NOT_LEADER && failure.leader() != RawNode.NONE;
             if (elsewhere && transport.forward(new Message.Propose(id, failure.leader(), List.of(entry.get())))) {
-                // A forwarded proposal gets no response. It either appears in the log or times out.
+                // The leader does not respond to a forwarded proposal. The request completes when its entry is applied
+                // here, or else times out.
                 var unused = done.orTimeout(options.timeout.toNanos(), TimeUnit.NANOSECONDS);
             } else {
                 done.completeExceptionally(new RequestException(failure.kind(), failure.text()));

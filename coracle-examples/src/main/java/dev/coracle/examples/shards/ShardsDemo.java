@@ -129,8 +129,8 @@ public final class ShardsDemo implements Callable<Integer> {
     }
 
     /**
-     * Writes a key, and retries once, because killing a host may leave the outcome unknown. Each key has one writer and
-     * one value here, so the retry is harmless.
+     * Writes a key, and retries once on failure, because the demo may kill a host during the write. Each key has one
+     * writer and one value here, so the retry is harmless.
      */
     private static CompletableFuture<String> put(Shards<Request, String> map, Put put) {
         return map.of(put.key())

@@ -20,8 +20,8 @@ public final class ByteBudget {
     private static final int GUARANTEED_BYTES = 8 << 10;
 
     /**
-     * The minimum size of a budget, as a multiple of the size of the largest item. The factor is chosen so that a group
-     * can still acquire the largest item while eight other groups each hold as much memory as they may.
+     * The minimum size of a memory budget, as a multiple of the largest single allocation. With this factor, a Raft
+     * group can still make that allocation while eight other groups each hold their maximum.
      */
     private static final int MIN_ITEMS = 16;
 

@@ -21,8 +21,8 @@ public final class ConnectionLimit implements AutoCloseable {
     private static final AtomicInteger OPEN_PORTS = new AtomicInteger();
 
     /**
-     * The lowest possible limit on connections from cluster members. The actual limit is a sixth of the port's limit on
-     * all connections, or this number if it is larger.
+     * A port allows at least this many connections from cluster members. It allows a sixth of its total connection
+     * limit if that is more.
      */
     private static final int MIN_MEMBERS = 32;
 

@@ -31,8 +31,8 @@ public final class JRaftClient implements BenchmarkTarget {
         CommandSerializer.register();
         peers = JRaftNode.peers(site);
         RaftRpcFactory factory = RpcFactoryHelper.rpcFactory();
-        // Use the same RPC settings as a node's process. They avoid a handoff to another thread for responses that
-        // arrive together.
+        // Enable the RPC settings that SOFAJRaft's nodes use too. With them, responses that arrive together are
+        // processed without a handoff to another thread.
         factory.ensurePipeline();
         client = factory.createRpcClient();
         client.init(options);

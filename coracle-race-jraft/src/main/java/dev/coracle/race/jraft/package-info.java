@@ -1,4 +1,4 @@
-/** SOFAJRaft in the race. */
+/** The adapter that runs SOFAJRaft in the benchmark. */
 @NullMarked
 package dev.coracle.race.jraft;
 

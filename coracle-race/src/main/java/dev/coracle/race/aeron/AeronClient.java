@@ -20,9 +20,9 @@ import org.agrona.ExpandableArrayBuffer;
 import org.agrona.concurrent.IdleStrategy;
 
 /**
- * Aeron's client, with its own media driver. As Aeron intends, the caller's thread polls for responses. It does so
- * while it waits for a future, and futures complete only then. A separate polling thread would take CPU time from Aeron
- * on a small machine.
+ * Aeron's client, with its own media driver. A returned future completes only while the caller waits for one, because
+ * the waiting thread polls Aeron for responses. That is how Aeron is meant to be used. A separate polling thread would
+ * take CPU time from Aeron on a small machine.
  */
 public final class AeronClient implements BenchmarkTarget {
     private static final long CONNECT_NANOS = TimeUnit.SECONDS.toNanos(30);

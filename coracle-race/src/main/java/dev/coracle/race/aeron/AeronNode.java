@@ -24,8 +24,8 @@ public final class AeronNode implements BenchmarkNode {
     private static final int SYNC_DATA = 1;
 
     /**
-     * The index of the archive's address among a node's addresses. The earlier ones are for clients, consensus, the log
-     * and catch-up.
+     * The index of the port that Aeron's archive uses, among a node's five ports. Ports 0 to 3 are for clients,
+     * consensus, the log and catch-up.
      */
     private static final int ARCHIVE_ADDRESS = 4;
 

@@ -13,7 +13,10 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.IdleStrategy;
 import org.jspecify.annotations.Nullable;
 
-/** A state machine that counts its commands, and responds to each with the request number from its first bytes. */
+/**
+ * A state machine that counts its commands. Each command starts with a request number, which is sent back as the
+ * response.
+ */
 final class CountingService implements ClusteredService {
     private @Nullable IdleStrategy idle;
     private volatile boolean leading;

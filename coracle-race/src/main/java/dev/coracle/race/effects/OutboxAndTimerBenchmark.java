@@ -129,8 +129,8 @@ final class OutboxAndTimerBenchmark implements AutoCloseable {
     }
 
     /**
-     * Compares scheduling and firing timers with few and with many other timers pending. Uses one-member clusters to
-     * save heap.
+     * Measures how fast timers are scheduled and fired, once with {@code few} other timers pending and once with
+     * {@code many}. Uses one-member clusters to save heap.
      */
     Comparison pending(int few, int many) throws IOException, InterruptedException, StartException, StorageException {
         byte[] schedule = OutboxBenchmarkStateMachine.command(OutboxBenchmarkStateMachine.SCHEDULE, 0);

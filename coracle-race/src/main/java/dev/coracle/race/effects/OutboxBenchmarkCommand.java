@@ -25,9 +25,9 @@ import picocli.CommandLine.Spec;
 public final class OutboxBenchmarkCommand implements Callable<Integer> {
     /** The measurements that this command offers. */
     public enum Part {
-        /** Compares a command that emits an event to a no-op publisher with a plain command. */
+        /** Compares a plain command with a command that emits an event. The event's publisher does nothing. */
         EVENTS,
-        /** Compares a command that has an idempotency key with a command in a client session. */
+        /** Compares two ways to deduplicate commands: idempotency keys and client sessions. */
         KEYS,
         /** Compares a plain command with a command that sends a message to another shard. The cluster has 16 shards. */
         TRANSFERS,

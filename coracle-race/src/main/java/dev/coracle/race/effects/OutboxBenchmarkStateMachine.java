@@ -29,10 +29,15 @@ final class OutboxBenchmarkStateMachine implements ActiveStateMachine<byte[], Lo
     /** The command type that schedules a timer. The argument is the delay in milliseconds. */
     static final byte SCHEDULE = 3;
 
-    /** The command type that schedules timers that never fire. The argument is their number. */
+    /**
+     * The type code of a command that adds pending timers which never fire. The command's argument is how many to add.
+     */
     static final byte FILL = 4;
 
-    /** The command type of a delivered message or a fired timer. For a timer, the argument is its due time. */
+    /**
+     * The type code of the command that is applied when a message arrives or a timer fires. For a timer, the command's
+     * argument is the time at which it was due.
+     */
     private static final byte ARRIVAL = 5;
 
     static final Topic<byte[]> TOPIC = Topic.of("race", Codec.bytes());
@@ -43,7 +48,10 @@ final class OutboxBenchmarkStateMachine implements ActiveStateMachine<byte[], Lo
                     new OutboxBenchmarkStateMachine(new AtomicLong(), argument -> {}))
             .recipient(SHARDS);
 
-    /** The highest number of delivered messages and fired timers that any replica of this group has applied. */
+    /**
+     * How many incoming messages and fired timers the group's fastest replica has applied. All replicas of the group
+     * share this counter.
+     */
     private final AtomicLong arrivalsAnywhere;
 
     private final LongConsumer onArrival;

@@ -11,8 +11,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bank accounts of a benchmark, and a workload that deposits money into them. The accounts may or may not be
- * entities.
+ * The bank accounts of a benchmark, and a workload that deposits money into them. The accounts may be implemented as
+ * Coracle entities or in some other way.
  */
 final class DepositWorkload {
     private static final int OPENING_IN_FLIGHT = 4096;

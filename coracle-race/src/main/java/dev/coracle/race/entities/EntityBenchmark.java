@@ -90,8 +90,8 @@ final class EntityBenchmark {
             List<MeasuredWorkload> sides = List.of(
                     small.pausedBetween(ofFew.deposits(few, MANY_IN_FLIGHT, call(small, new Account.Deposit(1)))),
                     large.pausedBetween(ofMany.deposits(many, MANY_IN_FLIGHT, call(large, new Account.Deposit(1)))));
-            // Give the small cluster three quarters of the warm-up time. The large cluster needs less, because creating
-            // its many accounts has already made the JIT compile most of its code.
+            // List the cluster with few accounts three times, to give it three quarters of the warm-up time. The other
+            // cluster has already warmed up while creating its many accounts.
             warmUp(List.of(sides.get(0), sides.get(0), sides.get(0), sides.get(1)));
             double[][] rates = measure(sides);
             print("deposits a second", name(few), rates[0], name(many), rates[1]);
@@ -107,7 +107,10 @@ final class EntityBenchmark {
         }
     }
 
-    /** Compares deposits that each start a task with plain deposits. The time to complete all tasks is included. */
+    /**
+     * Compares plain deposits with deposits that each start a background task. The measured time includes completing
+     * all tasks.
+     */
     void tasks() throws IOException, InterruptedException, BenchmarkFailedException {
         try (EntityBenchmarkCluster hosts = new EntityBenchmarkCluster(trials, apart)) {
             DepositWorkload ledger = new DepositWorkload(accounts, call(hosts, new Account.Open(false)));
@@ -163,8 +166,8 @@ final class EntityBenchmark {
                     booked.increment();
                     return book.apply(key);
                 }));
-                // Give the entities three quarters of the warm-up time. PostgreSQL needs less, because only its JDBC
-                // driver needs JIT compilation.
+                // List Coracle's workload three times, to give it three quarters of the warm-up time. For PostgreSQL,
+                // only the JDBC driver needs to warm up.
                 warmUp(List.of(entities, entities, entities, postgres));
                 double[][] rates = measure(List.of(postgres, entities));
                 hosts.awaitEvents(booked.sum());

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** The processes of three hosts, and their client in this process. */
+/** A benchmark cluster of three hosts that run in child processes, together with a client in this process. */
 final class EntityBenchmarkCluster implements AutoCloseable {
     static final String HEAP = "-Xmx256m";
 
@@ -100,7 +100,10 @@ final class EntityBenchmarkCluster implements AutoCloseable {
                 "fewer than " + count + " events were published");
     }
 
-    /** Waits until all tasks have finished, and every replica has applied the commands that the tasks returned. */
+    /**
+     * Waits until all background tasks have finished, and every replica has applied the commands that carry the tasks'
+     * results.
+     */
     void awaitTasks() throws IOException, InterruptedException, BenchmarkFailedException {
         await(
                 EntityBenchmarkHostMain.Figure.TASKS_AND_TIMERS,

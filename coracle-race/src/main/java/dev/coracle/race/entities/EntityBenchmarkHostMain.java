@@ -31,8 +31,8 @@ final class EntityBenchmarkHostMain {
         /** The number of events that this process's publishers have received. */
         EVENTS,
         /**
-         * The number of pending tasks and timers in all replicas. A command that a finished task has returned counts as
-         * a timer until it is applied.
+         * The number of pending background tasks and timers in all replicas. A finished task still counts until the
+         * command with its result has been applied.
          */
         TASKS_AND_TIMERS
     }
@@ -45,14 +45,14 @@ final class EntityBenchmarkHostMain {
      * Starts the hosts.
      *
      * @param arguments a comma-separated list of the numbers of the hosts to start, followed by the cluster's settings
-     *     in the format of {@code Site.parse}
+     *     in the format of {@code BenchmarkClusterConfig.parse}
      */
     public static void main(String[] arguments) throws InterruptedException {
         Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> BenchmarkProcessMain.fail(failure));
         BlockingQueue<String> orders = BenchmarkProcessMain.readOrders();
         BenchmarkClusterConfig site =
                 BenchmarkClusterConfig.parse(Arrays.asList(arguments).subList(1, arguments.length));
-        // Start the hosts concurrently, because a first start waits for a majority.
+        // Start the hosts concurrently, because starting a host of a new cluster blocks until a majority is running.
         List<CompletableFuture<RaftHost>> starts = Arrays.stream(arguments[0].split(",", -1))
                 .map(number -> CompletableFuture.supplyAsync(
                         () -> start(Integer.parseInt(number), site),

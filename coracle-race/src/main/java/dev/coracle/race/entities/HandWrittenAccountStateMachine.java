@@ -26,7 +26,7 @@ final class HandWrittenAccountStateMachine extends RocksDbStateMachine<byte[], L
                 .array();
     }
 
-    /** Applies the same RocksDB options that a shard of entities uses. */
+    /** Applies the RocksDB options that Coracle's entities use, so that the comparison is fair. */
     @Override
     protected void configure(Options options) {
         options.setMemtableWholeKeyFiltering(true).setMemtablePrefixBloomSizeRatio(0.005);

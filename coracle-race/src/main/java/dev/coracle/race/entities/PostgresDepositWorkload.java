@@ -15,8 +15,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * The PostgreSQL equivalent of {@link Account.Book} with an idempotency key, as one prepared statement. Each caller has
- * its own thread and connection.
+ * The PostgreSQL side of the deposit benchmark. One prepared statement does the same work as the entity command
+ * {@link Account.Book} with an idempotency key. Each caller has its own thread and connection.
  */
 final class PostgresDepositWorkload implements MeasuredWorkload, AutoCloseable {
     /**

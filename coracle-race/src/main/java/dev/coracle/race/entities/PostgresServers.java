@@ -19,7 +19,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/** A primary and two standbys on loopback. A commit waits until the primary and either standby have it on disk. */
+/**
+ * A PostgreSQL primary and two standbys on this machine. A commit waits until the primary and either standby have it on
+ * disk.
+ */
 final class PostgresServers implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final int POLL_MILLIS = 100;

@@ -50,9 +50,9 @@ final class BenchmarkHostMain implements StorageObserver {
         PROPOSE_ANYWHERE,
         /** Like {@code PROPOSE_ANYWHERE}, but sends queries instead of commands. */
         QUERY_ANYWHERE,
-        /** Returns the total number of syncs of all hosts in the process. */
+        /** Returns the total number of disk syncs of all hosts in the process. */
         SYNCS,
-        /** Returns the sum of the groups' terms, which every election increases. */
+        /** Returns the sum of all groups' Raft terms. An increase shows that an election has taken place. */
         TERMS,
         /** Returns the number of Java threads. */
         THREADS,
@@ -101,7 +101,7 @@ final class BenchmarkHostMain implements StorageObserver {
         BenchmarkClusterConfig site =
                 BenchmarkClusterConfig.parse(Arrays.asList(arguments).subList(2, arguments.length));
         BenchmarkHostMain process = new BenchmarkHostMain();
-        // Start the hosts concurrently, because a first start waits for a majority.
+        // Start the hosts concurrently, because starting a host of a new cluster blocks until a majority is running.
         List<CompletableFuture<RaftHost>> starts = Arrays.stream(arguments[0].split(",", -1))
                 .map(number -> CompletableFuture.supplyAsync(
                         () -> process.start(Integer.parseInt(number), groups, site),
@@ -165,15 +165,18 @@ final class BenchmarkHostMain implements StorageObserver {
         }
     }
 
-    /** Measures commands to random groups, each sent to the host that led its group at the start. */
+    /**
+     * Measures commands sent to randomly chosen groups. Each command goes to the host that was its group's leader when
+     * the measurement began.
+     */
     private BenchmarkSample propose(int inFlight, long millis) throws InterruptedException {
         List<Proposer<byte[], ?>> leaders = new ArrayList<>();
         for (GroupStatus group : awaitLeaders(0)) {
             leaders.add(hosts.get((int) group.leader() - 1).client(group.name(), BlockingCounterStateMachine.TYPE));
         }
         MeasuringLoadGenerator meter = new MeasuringLoadGenerator(BlockingCounterStateMachine.commandsTo(leaders));
-        // The result for a single group is compared with that of a standalone member, so use the standalone benchmark's
-        // load generator. It cannot be used for several groups, because it needs responses to arrive in order.
+        // With one group, use the same load generator as the standalone benchmark, so that the results are comparable.
+        // That generator expects responses in order, which several groups do not guarantee.
         return leaders.size() == 1
                 ? meter.measure(LoadProfile.inFlight(inFlight), millis)
                 : meter.measureIndependent(inFlight, millis);

@@ -16,7 +16,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine of the {@code race groups} benchmark. It counts commands, and sleeps when it applies an empty one.
+ * The state machine of the {@code race groups} benchmark. It counts commands. An empty command makes it sleep, to
+ * simulate a blocked state machine.
  */
 @SuppressWarnings("NullAway") // Suppresses a false warning: the null checker does not track nullable type arguments.
 final class BlockingCounterStateMachine implements QueryableStateMachine<byte[], @Nullable Void> {

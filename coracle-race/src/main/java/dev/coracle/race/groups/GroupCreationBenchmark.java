@@ -44,8 +44,8 @@ final class GroupCreationBenchmark {
     private static final Duration REST = Duration.ofSeconds(70);
 
     /**
-     * Matches the files of a host's shared log and of its root group. They are left out of the measurement, because on
-     * a new host they keep growing until they reach their size limits.
+     * Matches the files that belong to a host itself: its shared log, and the files of the internal group that manages
+     * the cluster. They are not measured, because they keep growing on a new host even without a leak.
      */
     private static final Pattern HOSTS_OWN = Pattern.compile("/host-\\d/(log|groups/0+)/");
 

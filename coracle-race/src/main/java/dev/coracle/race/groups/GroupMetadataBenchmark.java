@@ -21,8 +21,8 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Measures how long the catalogues (replicated lists of groups) of 32 hosts take to create and delete one group. The
- * time covers choosing the group's hosts, applying the log entries, and finding the changed records. No replicas are
+ * Measures the cost of the metadata updates for creating and deleting one Raft group in a cluster of 32 hosts. The time
+ * covers choosing the group's hosts, applying the log entries, and finding the changed records. No replicas are
  * started, because the heartbeats of thousands of groups would dominate the measurement.
  */
 final class GroupMetadataBenchmark {
@@ -50,7 +50,7 @@ final class GroupMetadataBenchmark {
     }
 
     /**
-     * Returns two median times, in microseconds, for creating and deleting a group. The first is for a catalogue of 20
+     * Returns two median times, in microseconds, for creating and deleting a group. The first is for a cluster with 20
      * groups, and the second for one with the maximum number of groups. The two cases are measured alternately.
      */
     static double[] compare() {

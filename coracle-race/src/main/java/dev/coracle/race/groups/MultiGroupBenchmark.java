@@ -124,9 +124,8 @@ final class MultiGroupBenchmark {
                     List.of("its file descriptors, without the JVM's and the jars"),
                     List.of(String.valueOf(hosts.most(Verb.DESCRIPTORS))));
             table.add(List.of("all three idle, % of a core"), List.of(text("%.1f", idlePercent(hosts))));
-            // Measure the heap only after measuring the idle CPU usage. The heap measurement forces a garbage
-            // collection, which shrinks the heap. With a small heap, the collector runs constantly, which would inflate
-            // the CPU usage.
+            // Measure the heap after the idle CPU usage, not before. Measuring it forces a garbage collection that
+            // shrinks the heap, and the frequent collections that follow would inflate the CPU usage.
             table.add(List.of("its heap in MiB"), List.of(String.valueOf(hosts.most(Verb.HEAP) >> 20)));
 
             double[] failovers = new double[turns];
@@ -182,8 +181,8 @@ final class MultiGroupBenchmark {
     }
 
     /**
-     * Measures how blocked groups affect the others. The same client keeps sending commands to the blocked groups
-     * throughout.
+     * Measures how groups with a blocked state machine affect the other groups. One client sends commands to both kinds
+     * of group throughout.
      */
     MarkdownTable blocked() throws IOException, InterruptedException, BenchmarkFailedException {
         try (BenchmarkHostProcesses hosts = BenchmarkHostProcesses.together(trials, USUAL_GROUPS);

@@ -26,8 +26,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
- * Grows a cluster from three hosts to six under a steady load of session commands, and compares the resource usage per
- * host before and after.
+ * Grows a cluster from three hosts to six under a steady load of commands in client sessions, and compares the resource
+ * usage per host before and after.
  */
 final class ScaleOutBenchmark {
     private static final LoadProfile STEADY = LoadProfile.random(500);
@@ -66,7 +66,8 @@ final class ScaleOutBenchmark {
             MeasuringLoadGenerator meter = new MeasuringLoadGenerator(BlockingCounterStateMachine.commandsTo(sessions));
             Needs before = measure(meter);
 
-            // Pause moves while three more JVMs start, so that their startup does not disturb the measurement.
+            // Pause the rebalancing of replicas while three more JVMs start, so that their startup does not disturb the
+            // measurement.
             client.pauseMoves().join();
             startThree();
             double emptyBytes =

@@ -39,8 +39,8 @@ final class ScaleOutHostMain implements StorageObserver {
     static final int KEPT_COMMANDS = 500;
 
     /**
-     * The bytes of state that a shard keeps per command. This is large so that the states use far more memory than the
-     * entries that the shared log temporarily holds.
+     * The bytes of state that a shard keeps per command. The value is large so that the state machines, rather than
+     * buffered log entries, dominate the measured heap.
      */
     private static final int KEPT_BYTES = 1 << 10;
 

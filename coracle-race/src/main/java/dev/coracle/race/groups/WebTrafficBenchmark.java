@@ -19,8 +19,8 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
 /**
- * A benchmark that imitates the traffic of a web service. Few requests are in flight, they are spread over the shards,
- * and any host may send them. The traffic begins soon after the hosts have started, as after a deployment.
+ * A benchmark that imitates the traffic of a web service. It keeps a few requests in flight, and sends each through a
+ * random host to a random shard. The traffic begins soon after the hosts have started, as after a deployment.
  */
 record WebTrafficBenchmark(BenchmarkProcessManager trials, Duration warmUp, Duration turn, int turns) {
     private static final int SHARDS = 64;

@@ -1,6 +1,6 @@
 /**
- * The adapter that runs MicroRaft in the benchmark, including the transport and serialization that its users must
- * provide.
+ * The adapter that runs MicroRaft in the benchmark. It includes a transport and serialization, because MicroRaft leaves
+ * both to its users.
  */
 @NullMarked
 package dev.coracle.race.microraft;

@@ -36,7 +36,7 @@ final class ReplicationBaselineLeader {
      */
     private final Queue<List<Command>> open = new ArrayDeque<>();
 
-    /** How many batches each node has on disk; the leader is the first. */
+    /** The number of batches that each node has synced to disk. Index 0 is the leader. */
     private final long[] synced = new long[BenchmarkNode.COUNT];
 
     private long answered;

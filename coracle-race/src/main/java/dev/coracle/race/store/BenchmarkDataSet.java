@@ -15,8 +15,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.IntStream;
 
 /**
- * The test data of a store: keys, with one held lock per 10 keys and one watch per 100 keys. Also sends requests for
- * random keys.
+ * The test data for the store benchmark. It consists of keys, one held lock for every 10 keys, and one watch for every
+ * 100 keys. This class also sends the measured requests, each for a random key.
  */
 final class BenchmarkDataSet {
     static final int MOST_KEYS = 100_000;
@@ -46,8 +46,8 @@ final class BenchmarkDataSet {
      * opens the watches so that exactly one watch covers each key.
      */
     void settle(Store resident) throws InterruptedException, ExecutionException {
-        // Make the same number of puts for every key count. This fills the store's revision history, and gives every
-        // run the same JIT warm-up.
+        // Always make MOST_KEYS puts, overwriting keys if there are fewer. Small and large data sets then get the same
+        // revision history size and the same JIT warm-up.
         for (int first = 0; first < MOST_KEYS; first += BATCH) {
             IntStream.range(first, first + BATCH)
                     .mapToObj(number -> put(resident, number % keys))

@@ -18,7 +18,10 @@ import java.util.function.BiFunction;
 import java.util.stream.Stream;
 import org.apache.curator.framework.CuratorFramework;
 
-/** Three durable servers of a {@link ServiceUnderTest} or of etcd, each in a process of its own, and their clients in this process. */
+/**
+ * A benchmark cluster of three servers, each in its own process, together with their clients in this process. The
+ * servers run either etcd or a {@link ServiceUnderTest}, and store their data durably.
+ */
 final class BenchmarkServerCluster implements AutoCloseable {
     static final String HEAP = "-Xmx512m";
 
@@ -58,7 +61,7 @@ final class BenchmarkServerCluster implements AutoCloseable {
         }
     }
 
-    /** A new connection to the leader's port for etcd's API. */
+    /** Opens a new client that calls the leader through etcd's API. */
     EtcdBenchmarkClient etcdApi() throws InterruptedException, BenchmarkFailedException {
         EtcdBenchmarkClient api = new EtcdBenchmarkClient(site);
         disconnections.add(api::close);

@@ -14,8 +14,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Threads that repeatedly queue for one lock and release it immediately. They share a few connections, and exit when
- * those are closed.
+ * A workload in which many threads repeatedly acquire and release the same lock. The threads share a few connections,
+ * and exit when those are closed.
  */
 final class LockContentionWorkload {
     static final int CONNECTIONS = 8;
@@ -33,7 +33,8 @@ final class LockContentionWorkload {
     private final AtomicReference<@Nullable Exception> failure = new AtomicReference<>();
 
     /**
-     * The desired number of waiter threads. A thread whose number is this or higher exits after it next holds the lock.
+     * The desired number of threads that compete for the lock. If it is lowered, each surplus thread exits after it
+     * next gets the lock.
      */
     private volatile int waiters;
 

@@ -149,8 +149,8 @@ final class StoreBenchmark {
     }
 
     /**
-     * Measures how fast a lock passes from one holder to the next, first with many waiters and then with few. In this
-     * order, any JIT compilation during the run can only make the case with many waiters look worse.
+     * Measures how fast a lock passes from one holder to the next, first with many waiters and then with few. The case
+     * with many waiters runs first, so that it cannot gain an advantage from a warmer JVM.
      */
     MarkdownTable queue() throws IOException, InterruptedException, BenchmarkFailedException {
         try (BenchmarkServerCluster servers = new BenchmarkServerCluster(trials, ServiceUnderTest.CORACLE)) {

@@ -43,8 +43,8 @@ final class InteractionScript implements ScriptInterpreter {
         } catch (CommandException e) {
             error = e.text();
             if (log.isSilent()) {
-                // The log level is NONE, so print only the error. The command may have raised the level temporarily, so
-                // discard anything that it logged.
+                // Output is suppressed (log level NONE), so print only the error. Discard anything that the command
+                // logged while it had temporarily enabled logging.
                 log.take();
             }
         }

@@ -35,7 +35,7 @@ final class QuorumScript implements ScriptInterpreter {
         return new Question(directive).answer();
     }
 
-    /** The evaluation of one command, which is independent of all other commands. */
+    /** Evaluates one command of a quorum script. No state is kept between commands. */
     private static final class Question {
         private final String command;
         private final List<Long> ids = new ArrayList<>();
@@ -149,8 +149,8 @@ final class QuorumScript implements ScriptInterpreter {
         }
 
         /**
-         * Checks that the quorum's committed index stays the same when a voter that is already behind it falls further
-         * behind.
+         * Checks that lowering a voter's acknowledged index does not change the commit index, if that voter was already
+         * below the commit index.
          */
         private static void compareOverlaid(StringBuilder answer, IdSet voters, Acked acked, long index) {
             for (long id : voters.toList()) {

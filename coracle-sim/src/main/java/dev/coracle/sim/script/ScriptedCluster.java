@@ -50,7 +50,7 @@ final class ScriptedCluster {
      */
     private boolean plausible = true;
 
-    /** The initial snapshot of the nodes that did not start with an empty log. */
+    /** The snapshot from which nodes were started, or the empty snapshot if all started with an empty log. */
     private Snapshot beginning = Snapshot.EMPTY;
 
     ScriptedCluster(ScriptOutputCollector log) {
@@ -117,8 +117,8 @@ final class ScriptedCluster {
     /** Checks the invariants of every node. Called between commands. */
     void checkInvariants() {
         for (ScriptNode node : allNodes()) {
-            // Skip a node that is still in term 0. If it started from a snapshot, its term is below the snapshot's
-            // term, as in etcd's test runner.
+            // Skip nodes that are still in term 0. As in etcd's test runner, a node can start in term 0 with a snapshot
+            // from a later term, which would fail the check.
             if (plausible && node.raft.term() > 0) {
                 node.raft.checkInvariants();
             }

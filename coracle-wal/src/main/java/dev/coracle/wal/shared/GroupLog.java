@@ -41,8 +41,8 @@ final class GroupLog {
     private GroupLogSnapshot.@Nullable Received received;
 
     /**
-     * The ID of the last compaction of the shared journal for which a point-in-time copy of this log was saved. It
-     * starts as the ID of the latest compaction when the group is created.
+     * Identifies the last compaction of the shared journal for which this log has saved a copy of itself. A new group
+     * starts with the latest compaction's ID, and so saves no copy for it.
      */
     private long imageRound;
 

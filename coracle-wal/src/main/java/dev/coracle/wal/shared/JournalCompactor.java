@@ -55,7 +55,7 @@ final class JournalCompactor implements Agent {
 
     private volatile Runnable wakeUp = () -> {};
 
-    /** The groups that may have unused files, by key. */
+    /** The Raft groups that may have obsolete files to delete, by group key. */
     private final ConcurrentSkipListMap<Long, GroupLog> untidy = new ConcurrentSkipListMap<>();
 
     private boolean retrying;

@@ -116,9 +116,9 @@ public final class CommitStallDetector {
             waitedTicks = electionTicks;
         }
         if (!missesVoter) {
-            // All voters are reachable, so do not report a stall. Rewind the stall timer to the point at which tick()
-            // forgets which voters have responded. Each must then respond again, so a voter that becomes unreachable
-            // later is still detected.
+            // All voters have responded, so do not report a stall. Set the timer back to two election timeouts, where
+            // tick() clears the set of responding voters. That way, a voter that becomes unreachable later is still
+            // detected.
             waitedTicks = Math.min(waitedTicks, 2 * electionTicks);
         }
         stuck = waitedTicks > NodeHealthMonitor.HANG_TIMEOUTS * electionTicks;

@@ -31,8 +31,8 @@ public final class FastFailover {
     private static final int SLOTS_PER_ELECTION_TIMEOUT = 50;
 
     /**
-     * How long messages from a crashed leader may still arrive after its port has refused a connection, in fiftieths of
-     * an election timeout. A message within this time does not prove that the leader is alive.
+     * The grace period after the leader's port has refused a connection, in fiftieths of an election timeout. A message
+     * that arrives within this period may have been sent before a crash, so it does not prove that the leader is alive.
      */
     private static final int MAX_LATE_SLOTS = 10;
 

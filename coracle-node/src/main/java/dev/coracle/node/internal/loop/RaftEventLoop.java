@@ -81,8 +81,8 @@ public final class RaftEventLoop extends AbstractNodeWorker {
     private static final long STOPPED_REST_NANOS = 1_000_000_000;
 
     /**
-     * If an iteration of the event loop handles fewer items than this, it has emptied all input queues. This holds
-     * because an iteration may take at least this many items from each queue.
+     * A lower bound on how many items one iteration of the event loop may take from each input queue. An iteration that
+     * handles fewer items in total has therefore emptied all queues.
      */
     private static final int SMALL_TURN = 256;
 
@@ -98,9 +98,9 @@ public final class RaftEventLoop extends AbstractNodeWorker {
     private final long tickNanos;
 
     /**
-     * Whether the memory limit for requests ({@code maxPendingBytes}) exceeds the largest allowed proposal by at least
-     * 1 MiB. If so, the loop can release the memory of a few small finished requests late, without causing such a
-     * proposal to be refused.
+     * Whether the loop may delay releasing the memory of a few small, finished requests. That requires
+     * {@code maxPendingBytes} to exceed the largest allowed proposal by at least 1 MiB, so that the delay cannot cause
+     * such a proposal to be refused.
      */
     private final boolean hasSpareBytes;
 
@@ -392,8 +392,8 @@ public final class RaftEventLoop extends AbstractNodeWorker {
         // Hand committed entries to the state machine's thread before sending messages, so that applying and sending
         // overlap.
         applier.feed();
-        // A message that only announces a new commit index is unnecessary if an append follows. Wait longer for that
-        // append under load, or if requests are pending and other nodes share this thread.
+        // Delay commit index announcements for longer if another append is likely to carry the index soon. That is the
+        // case under overload, or if this node shares its thread and has pending requests.
         outbox.expectMore(overloaded
                 || (sharesThread && proposals.size() + openRequests.waiting().size() > 0));
         if (outbox.restNanos(nowNanos) == 0) {

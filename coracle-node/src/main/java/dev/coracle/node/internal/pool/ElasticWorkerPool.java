@@ -110,8 +110,8 @@ public final class ElasticWorkerPool extends WorkerScheduler {
     private boolean closed;
 
     private final FlushBatcher.Flush wakeWorkers = new FlushBatcher.Flush() {
-        // Called only if a thread queues tasks, defers waking the pool, and then blocks. It may be waiting for one of
-        // those tasks, so wake a worker thread for each of them.
+        // Wakes a worker thread for each queued task. Called only if the thread that queued the tasks has blocked
+        // before it could wake the pool, perhaps because it is waiting for one of them.
         @Override
         public void flush() {
             synchronized (lock) {
@@ -225,9 +225,9 @@ public final class ElasticWorkerPool extends WorkerScheduler {
         if (workers.size() < baseThreads) {
             return waiting.readyNanos;
         }
-        // Choose when to check for blocked threads next. At the pool's base size, wait until the task has been queued
-        // for LOOK_NANOS. Once the pool has grown, check every LOOK_NANOS however new the task is, or the pool would
-        // stop growing before it has enough threads.
+        // Return the time of the next check for blocked threads. If the pool has not grown yet, first let the task wait
+        // for LOOK_NANOS. Otherwise check LOOK_NANOS after the previous check, so that the pool keeps growing until it
+        // has enough threads.
         boolean fresh = workers.size() == baseThreads && waiting.readyNanos - lookedNanos > 0;
         return LOOK_NANOS + (fresh ? waiting.readyNanos : lookedNanos);
     }

@@ -30,8 +30,8 @@ public final class SingleThreadWorkerScheduler extends WorkerScheduler implement
     static final long PACE_NANOS = 1_500_000;
 
     /**
-     * The minimum interval between two scheduling rounds, per worker that ran in the first of them. The total is capped
-     * at {@link #MAX_PACE_NANOS}.
+     * The time that each worker in a scheduling round adds to the minimum interval before the next round. The interval
+     * is capped at {@link #MAX_PACE_NANOS}.
      */
     private static final long AGENT_PACE_NANOS = 100_000;
 

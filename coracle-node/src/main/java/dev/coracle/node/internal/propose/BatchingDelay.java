@@ -57,8 +57,8 @@ public final class BatchingDelay {
 
     /**
      * How much net latency the delaying of proposals may add before it is suspended, as a multiple of a commit's
-     * duration. The allowance covers the one-time cost of getting callers that alternate between two batches into a
-     * single batch.
+     * duration. Some allowance is needed, because merging two alternating groups of callers into one batch adds latency
+     * once before it saves any.
      */
     private static final int CREDIT_COMMITS = 2;
 

@@ -156,10 +156,9 @@ public final class LogCompactor {
         long end = log.snapshotMetadata().index() + 1;
         long first = firstForCatchUp();
         Status status = core.status();
-        // A follower that was sent a snapshot has its missing entries retained until it has caught up, that is, reached
-        // "first", the oldest entry that is kept anyway. Test for that only right after a new snapshot, when "first" is
-        // near the end of the log. At other times the follower could still be far behind, and the next compaction would
-        // discard entries that it needs.
+        // Stop retaining entries for snapshot receivers that have caught up to "first", the oldest entry that is kept
+        // anyway. Do so only right after a new snapshot, when "first" is near the end of the log. At other times such a
+        // follower could still be far behind.
         receivers.update(status, hasNewSnapshot ? first : Long.MAX_VALUE);
         long needed = firstNeeded.getAsLong();
         long kept = needed < first && store.spareBytes() > 0 ? Math.max(needed, log.firstIndex()) : first;

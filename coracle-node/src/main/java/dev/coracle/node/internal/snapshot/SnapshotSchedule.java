@@ -229,7 +229,7 @@ public final class SnapshotSchedule {
         startCounting();
     }
 
-    /** Records a snapshot that this node has written, and its size, as the newest one. */
+    /** Records that this node has written a new snapshot of the given size, which is now its newest snapshot. */
     public void advanceTo(SnapshotMetadata snapshot, long bytes) {
         newest = snapshot;
         writtenBytes = bytes;

@@ -50,8 +50,8 @@ public final class BatchResponseCollector {
     private long heldSinceNanos;
 
     /**
-     * Whether at least one response to this batch of requests has been sent. The first response matters for flow
-     * control: the caller limits how many of its batches may be completely unanswered.
+     * Whether at least one response to this batch of requests has been sent. The caller may be waiting for that first
+     * response before it sends another batch.
      */
     private boolean answered;
 

@@ -125,7 +125,10 @@ public final class OutgoingCalls {
     /** Whether a thread is sending queued requests, or has been scheduled to send them. */
     private boolean sending;
 
-    /** The cluster ID of the first request that the remote node served, or 0 if it has served none. */
+    /**
+     * The cluster ID of the first request that the remote node served, or 0 if it has served none. If the node later
+     * serves a different ID, it must be a multi-group host.
+     */
     private long servedClusterId;
 
     /**

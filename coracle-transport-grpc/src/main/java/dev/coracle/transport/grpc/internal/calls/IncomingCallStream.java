@@ -69,8 +69,7 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
         this.maxFrameBytes = maxFrameBytes;
         timers = new NetworkTaskScheduler(threads);
         this.call = call;
-        // Treat a canceled call as writable. The queued replies are then sent to it and discarded, which frees their
-        // memory.
+        // Treat a canceled call as writable, so that its queued replies are drained and their memory is freed.
         replies = new ResponseBatcher(threads.control, () -> call.isReady() || call.isCancelled(), this::send);
         idle = newWatchdog();
         call.request(1);

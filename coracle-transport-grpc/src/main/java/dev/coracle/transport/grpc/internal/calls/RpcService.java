@@ -47,8 +47,8 @@ public final class RpcService implements RequestDispatcher.Handler {
     }
 
     /**
-     * Validates a request, and returns a handler for its payload. The handler can be reused for other requests with the
-     * same kind, caller and cluster.
+     * Validates a request, and returns a handler for its payload. The handler can be reused for other requests that
+     * have the same request type, caller and target cluster.
      */
     RequestDispatcher.Handler handlerFor(CallRequest request, Connection connection) {
         LocalGroupRegistration group = groups.ofCluster(request.clusterId());
@@ -95,9 +95,8 @@ public final class RpcService implements RequestDispatcher.Handler {
 
     private @Nullable Status refusal(CallRequest request, LocalGroupRegistration group, Connection connection) {
         Admission admission = config.admission;
-        // For a request to the root group (the transport's main Raft group), check that the cluster runs the kind of
-        // application that the caller expects. Other groups need no check, because their callers must first have asked
-        // the root group for the group's cluster ID.
+        // Check that this cluster runs the kind of application that the caller expects. Only requests to the main
+        // (root) Raft group need this check, because a caller must ask that group before it can address any other.
         Verdict kind =
                 group.id == LocalGroupRegistration.ROOT ? admission.admitKind(request.clusterKind()) : Verdict.ACCEPTED;
         if (!kind.isAccepted()) {
@@ -105,9 +104,8 @@ public final class RpcService implements RequestDispatcher.Handler {
         }
         long node = config.nodeOf(request.from());
         if (node == 0 && request.from() != 0) {
-            // The sender claims to be a member, but the host ID in the lower 32 bits of its member ID is 0. Reject the
-            // request. It would otherwise get only the weaker admission check for clients, and then be treated as
-            // coming from a member.
+            // Reject a nonzero member ID whose host part (the lower 32 bits) is 0. The admission check would take the
+            // sender for a client, but the handler would then trust it as a member.
             return Status.PERMISSION_DENIED.withDescription("from: " + Long.toUnsignedString(request.from())
                     + " must be 0, or have the id of a host as its lower half");
         }

@@ -190,8 +190,8 @@ final class UnaryCallLimiter {
                 forget(address);
                 throw e;
             }
-            // A finished call shows that the node has read this call and all earlier ones. A call that was canceled or
-            // timed out locally does not, so pass 0, which confirms no call.
+            // A finished call proves that the node has read it and all earlier calls, unless it was canceled or timed
+            // out locally. In that case pass 0, which marks no call as read.
             CompletableFuture<?> unused =
                     reply.whenComplete((bytes, failure) -> onCallEnded(isGivenUp(failure) ? 0 : number, failure));
             return reply;

@@ -92,8 +92,8 @@ public final class Dialer {
     private final List<ManagedChannel> uncached = new ArrayList<>();
 
     /**
-     * The IP addresses to connect to instead of resolving the host name, by configured address. There is an entry for
-     * each member whose host name resolves to a wrong IP address.
+     * Overrides for DNS: maps a member's configured address to the IP address to connect to. It contains only members
+     * whose host names resolve to the wrong IP address.
      */
     private final Map<String, String> redirected = new HashMap<>();
 

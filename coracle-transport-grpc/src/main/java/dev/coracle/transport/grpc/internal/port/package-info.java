@@ -1,8 +1,8 @@
 /**
  * Incoming connections: protocol detection, and the limits on connections and on memory for replies.
  *
- * <p>It may use the value types and callback interfaces of the API, and {@code support}, {@code tls}, {@code wire},
- * {@code frames} and {@code dial}.
+ * <p>This package may depend on the API's value types and callback interfaces, and on the internal packages
+ * {@code support}, {@code tls}, {@code wire}, {@code frames} and {@code dial}.
  *
  * <p>This package is internal and not covered by the API's compatibility promise.
  */

@@ -150,8 +150,9 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
     }
 
     /**
-     * Resets the count of attempts without progress. Before resuming a transfer, the sender checksums the data that the
-     * receiver already has. Advancing that checksum counts as progress, because the next connection continues it.
+     * Records progress in verifying the data that the receiver already has, which precedes resuming a transfer. This
+     * resets the count of failed attempts, because the next connection continues the verification instead of restarting
+     * it.
      */
     private synchronized void onCheckAdvanced() {
         attemptsWithoutProgress = 0;

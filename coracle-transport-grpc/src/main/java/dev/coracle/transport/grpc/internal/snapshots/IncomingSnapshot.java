@@ -69,8 +69,8 @@ final class IncomingSnapshot {
 
     /**
      * Whether the last chunk has arrived on the current connection. The final acknowledgment must wait for that chunk,
-     * even if the snapshot is already stored. An earlier acknowledgment could be mistaken for the position to resume
-     * from, and would close the call while the sender is still sending.
+     * even if the snapshot is already stored. Otherwise the call would close while the sender is still sending, and the
+     * sender could mistake the acknowledgment for the reply that says where to resume.
      */
     private boolean lastChunkReceived;
 

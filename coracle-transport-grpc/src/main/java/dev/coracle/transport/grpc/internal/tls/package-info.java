@@ -1,7 +1,8 @@
 /**
  * The supervision of TLS connections, and the explanation of their failures.
  *
- * <p>It may use the value types and callback interfaces of the API, and {@code support}.
+ * <p>This package may depend on the API's value types and callback interfaces, and on the internal package
+ * {@code support}.
  *
  * <p>This package is internal and not covered by the API's compatibility promise.
  */

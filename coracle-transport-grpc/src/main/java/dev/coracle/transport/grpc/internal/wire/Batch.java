@@ -29,8 +29,8 @@ public record Batch(long group, List<Message> messages, List<byte[]> notes, long
     }
 
     /**
-     * An upper bound for the number of bytes that the encoding of a batch adds to the size of its messages. It is also
-     * an upper bound for the number of bytes that a Raft message adds to the size of a single log entry.
+     * An upper bound on encoding overhead, in bytes. It applies both to wrapping Raft messages in a batch, and to
+     * wrapping a single log entry in a Raft message.
      */
     public static final int OVERHEAD_BYTES = 1024;
 
