@@ -21,7 +21,7 @@ public interface FencedSemaphore {
     /**
      * Blocks until a permit is acquired.
      *
-     * @return the permit; close it to release it
+     * @return the permit, which the caller releases by closing it
      */
     Hold acquire() throws InterruptedException;
 

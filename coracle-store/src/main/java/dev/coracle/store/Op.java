@@ -12,7 +12,7 @@ import java.util.Objects;
  * {@link Result}.
  */
 public sealed interface Op {
-    /** Returns an operation that reads the entries in a span, in ascending key order. */
+    /** Returns an operation that reads the entries in a span (a single key or a key range), in ascending key order. */
     static Get get(Span span) {
         return new Get(span, 0, 0, Get.Sort.KEY, false, Get.Content.ENTRIES, Get.Bounds.NONE, Get.Bounds.NONE);
     }
@@ -27,7 +27,7 @@ public sealed interface Op {
         return put(LockAndMapKeyNaming.utf8("key", key), LockAndMapKeyNaming.utf8("value", value));
     }
 
-    /** Returns an operation that deletes all keys in a span. */
+    /** Returns an operation that deletes all keys in a span (a single key or a key range). */
     static Delete delete(Span span) {
         return new Delete(span, false);
     }
@@ -194,7 +194,7 @@ public sealed interface Op {
     }
 
     /**
-     * An operation that deletes all keys in a span.
+     * An operation that deletes all keys in a span (a single key or a key range).
      *
      * @param returnsPrevious whether the result includes the deleted entries
      */

@@ -21,7 +21,7 @@ public final class StoreException extends RuntimeException {
         DUPLICATE_KEY,
         /** A put specifies a new value, but also asks to keep the current value. */
         VALUE_GIVEN,
-        /** A put specifies more than one of a lease ID, a TTL, and keeping the current lease. */
+        /** A put combines options that exclude each other: a lease ID, a TTL, or keeping the current lease. */
         LEASE_GIVEN,
         /** The request is larger than 1.5 MiB, or puts a key that is larger than 1 MiB. */
         REQUEST_TOO_LARGE,

@@ -57,7 +57,7 @@ final class InitialStateMachineSnapshot {
     /** Whether an attempt has been made to save the state machine's initial state. */
     private boolean saveAttempted;
 
-    /** The serialized initial state, or null if it was too large or could not be written. */
+    /** The serialized initial state, or null if the state was too large or serializing it failed. */
     private byte @Nullable [] state;
 
     private boolean changed;

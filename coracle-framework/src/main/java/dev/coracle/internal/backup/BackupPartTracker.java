@@ -35,7 +35,7 @@ final class BackupPartTracker implements AutoCloseable {
 
     private record Part(GroupMetadata row, long host, boolean begun, long mark, BackupHeader head) {}
 
-    /** Identifies the replica from which a group is backed up. */
+    /** Identifies the replica that supplies a group's data for the backup. */
     private record Source(String group, long clusterId, long memberId) {
         static Source of(GroupMetadata row, long host) {
             return new Source(
@@ -151,7 +151,7 @@ final class BackupPartTracker implements AutoCloseable {
     }
 
     /**
-     * Fetches each group's backup mark, which is the highest backup number that the group has seen. Returns false if a
+     * Fetches each group's mark, the number of the latest backup barrier that the group has passed. Returns false if a
      * snapshot that was taken for this backup has become unavailable. See {@link ConsistentBackupRequest.Step#PROBE}.
      */
     boolean maybeProbe(long deleted) {
@@ -165,10 +165,10 @@ final class BackupPartTracker implements AutoCloseable {
     }
 
     /**
-     * Determines the log entry at which each group's backup ends. Each group records the backup number {@code mark} in
-     * its log, and its backup ends just before that entry. A group that has never used effects (events, messages or
-     * timers) records nothing, and only confirms that this is still so. Returns false if a snapshot that was taken for
-     * this backup has become unavailable.
+     * Determines the log entry at which each group's backup ends. Each group appends a barrier entry with the number
+     * {@code mark}, and its backup ends just before that entry. A group that has never used events, messages or timers
+     * needs no barrier, and only confirms that it still has not used any. Returns false if one of this backup's
+     * snapshots has become unavailable.
      */
     boolean maybeMark(long mark) {
         Update ending = (part, in) ->

@@ -19,9 +19,8 @@ public interface BackupSourceClient {
     GroupCatalogueState readCatalogue() throws IOException;
 
     /**
-     * Tells whether the list of groups for this backup may be incomplete. Returns null if the list is complete, because
-     * a majority of the hosts has confirmed every read of the catalogue so far. If the list may be incomplete, returns
-     * a consumer to which warnings about missing groups are passed.
+     * Returns a consumer for warnings about groups that this backup may be missing. Returns null if no group can be
+     * missing, because a majority of the hosts has confirmed every read of the list of groups so far.
      */
     default @Nullable Consumer<String> doubts() {
         return null;
@@ -42,8 +41,8 @@ public interface BackupSourceClient {
     CompletableFuture<?> pause(long nanos);
 
     /**
-     * Returns the writer that backs up groups from hosts whose release predates messages between groups. Returns null
-     * if no such host has been seen.
+     * Returns the backup writer to use with hosts that run an old release, in which groups cannot exchange messages.
+     * Returns null if no such host has been seen.
      */
     default HostBackupHeader.@Nullable GroupWriter older() {
         return null;

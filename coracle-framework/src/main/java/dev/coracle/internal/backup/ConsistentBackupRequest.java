@@ -48,8 +48,8 @@ public record ConsistentBackupRequest(Step step, long backup, String group, long
         CLOSE,
         /**
          * Asks the host to start or continue delaying changes to the catalogue of groups during the backup; see
-         * {@link GroupCatalogueChangeDelayer}. Hosts that run the older release 4d560711 do not support this step, or
-         * the steps declared after it.
+         * {@link GroupCatalogueChangeDelayer}. The older release built from commit 4d560711 supports neither this step
+         * nor the following ones.
          */
         HOLD,
         RESUME,

@@ -257,8 +257,8 @@ public final class ConsistentBackupSender implements AutoCloseable {
             if (cut.ended || closed) {
                 release(cut, group);
             }
-            // Read the highest backup number that the group has seen (its mark) only after taking the snapshot. A
-            // number that was read earlier could be lower than the one in the snapshot.
+            // Read the number of the group's latest backup barrier (its mark) only after taking the snapshot. If read
+            // earlier, the number could be lower than the one in the snapshot.
             reply.done(markOf(source)
                     .rest(snapshot.head()
                             .endingAt(snapshot.head().lastIndex() + 1)

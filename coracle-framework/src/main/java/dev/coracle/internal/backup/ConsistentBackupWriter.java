@@ -50,9 +50,9 @@ public final class ConsistentBackupWriter {
     private static final int MAX_PAUSES_IF_CHANGED = 11;
 
     /**
-     * The minimum backup number is raised by this amount for each group that has been deleted. A new backup needs a
-     * higher number than all earlier backups. The minimum ensures this after a deletion, even if a host cannot report
-     * the numbers already used.
+     * The amount by which each deleted group raises the minimum barrier number of a backup. A backup's barrier number
+     * must exceed those of all earlier backups. The minimum guarantees this after a deletion, even if a host cannot
+     * report which numbers have been used.
      */
     private static final long MARKS_PER_DELETION = 1 << 20;
 
@@ -204,8 +204,8 @@ public final class ConsistentBackupWriter {
 
     /**
      * Chooses the point in each group's log at which the backup ends, and returns whether these points are consistent
-     * with each other. This method assigns all groups a new backup number (the barrier), and each log ends where its
-     * group adopted that number. Groups that use no events, messages or timers need no barrier.
+     * with each other. This method advances all groups to a new, numbered barrier, and each group's backup ends just
+     * before that barrier. Groups that use no events, messages or timers need no barrier.
      */
     private boolean maybeMark() throws IOException {
         long deleted = catalogue.deleted();

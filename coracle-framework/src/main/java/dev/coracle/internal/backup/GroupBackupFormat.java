@@ -36,9 +36,9 @@ public final class GroupBackupFormat {
     private static final int VERSION = 1;
 
     /**
-     * The value of the header's first byte in a backup that ends with the cluster kind. In older backups this byte is
-     * always 0, because it is the high byte of a timestamp. The reader needs this flag so that it does not read past
-     * the end of an older backup.
+     * The flag in the header's first byte that announces a trailer with the cluster kind (the kind of application). The
+     * flag keeps the reader from reading past the end of an older backup, which has no trailer. In older backups this
+     * byte is the high byte of a timestamp, and therefore 0.
      */
     private static final byte KIND_FOLLOWS = 0x40;
 
@@ -162,7 +162,10 @@ public final class GroupBackupFormat {
             }
         }
 
-        /** Returns the header. Its cluster kind is filled in only after {@link #readEntries}. */
+        /**
+         * Returns the backup's header. The header's {@code kind} field is stored at the end of the backup, so it is set
+         * only after {@link #readEntries}.
+         */
         public BackupHeader head() {
             return head;
         }

@@ -68,7 +68,7 @@ public final class HostBackupRestorer {
     private final StoreRevisions revisions;
     private final Map<String, GroupDeclaration> declarations = new LinkedHashMap<>();
 
-    /** The stream with each group's backup, in the order in which they are read. Several groups may share a stream. */
+    /** The input stream for each group's backup, in reading order. Several groups may share a stream. */
     private final Map<String, InputStream> streams = new LinkedHashMap<>();
 
     private final Map<String, Options> options = new HashMap<>();

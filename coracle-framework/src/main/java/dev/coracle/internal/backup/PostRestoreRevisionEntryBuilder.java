@@ -61,17 +61,18 @@ public final class PostRestoreRevisionEntryBuilder {
     private final List<Binding> ofLog = new ArrayList<>();
 
     /**
-     * Records that a {@code Begin} command assigned the key-value store to a cluster.
+     * A {@code Begin} command that assigned the key-value store to a cluster.
      *
      * @param command the encoded command, which contains the cluster's ID
-     * @param revision the minimum to which the command raises the store's revision when the store changes clusters
+     * @param revision if the store belonged to a different cluster, the command raises the store's revision to at least
+     *     this value
      */
     private record Binding(ByteBuffer command, long revision) {}
 
     /**
      * Creates an instance for the data of one cluster.
      *
-     * @param kind the cluster kind that is recorded in the data
+     * @param kind the kind of application that the cluster runs, as recorded in its data
      */
     public PostRestoreRevisionEntryBuilder(String kind) {
         otherApplication = !ApplicationKindCompatibility.match(kind, ApplicationKindCompatibility.STORE);

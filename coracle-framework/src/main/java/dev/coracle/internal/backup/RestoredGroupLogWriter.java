@@ -38,9 +38,9 @@ public record RestoredGroupLogWriter(long id, GroupBackupFormat.EntrySink log) {
     private static final long READ_BYTES = 1 << 20;
 
     /**
-     * The amount added to the old cluster's last known term, in case that cluster held further elections. The margin is
-     * small because a later restore may use the time in milliseconds as its first term, which must exceed all earlier
-     * terms.
+     * The margin by which a restored cluster's first term exceeds the old cluster's last known term, in case that
+     * cluster held further elections. The margin is small because a later restore may use the time in milliseconds as
+     * its first term, which must exceed all earlier terms.
      */
     private static final long TERM_MARGIN = 100;
 

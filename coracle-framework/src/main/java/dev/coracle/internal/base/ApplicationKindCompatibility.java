@@ -3,8 +3,8 @@ package dev.coracle.internal.base;
 import dev.coracle.node.text.Phrase;
 
 /**
- * Compares and describes cluster kinds, which say whether a cluster runs a store, an application or hosts. Works on the
- * string form that {@code ClusterKind} has in files and messages.
+ * Compares and describes cluster kinds. A cluster's kind says what the cluster runs: the key-value store, an
+ * application's state machine, or multi-group hosts. Kinds are passed as strings, as they appear in files and messages.
  */
 public final class ApplicationKindCompatibility {
     /**
@@ -17,12 +17,15 @@ public final class ApplicationKindCompatibility {
     public static final String APPLICATION = "application";
 
     /**
-     * The cluster kind of a cluster of multi-group hosts. Only the root group uses it; every other group takes its kind
-     * from its group type.
+     * The kind of a cluster that consists of multi-group hosts. Only the hosts' metadata group (the root group) has
+     * this kind. Every other group has the kind of its group type.
      */
     public static final String HOST = "host";
 
-    /** The prefix of the cluster kind of a named application. The application's name follows the prefix. */
+    /**
+     * The prefix that precedes the application's name in a cluster kind, the string that identifies what a cluster
+     * runs.
+     */
     public static final String NAMED = APPLICATION + ":";
 
     private static final int MAX_SHOWN_CHARS = 200;
@@ -34,9 +37,9 @@ public final class ApplicationKindCompatibility {
     }
 
     /**
-     * Returns whether members with these two cluster kinds may join the same cluster. The kinds must {@link #match},
-     * and either both or neither must be {@code HOST}. The empty kind that older members report is therefore not
-     * compatible with {@code HOST}.
+     * Returns whether two members may join the same cluster, given the kind of application that each runs. The kinds
+     * must {@link #match}, and if one is {@code HOST}, the other must be too. Older members report an empty kind, so
+     * they cannot share a cluster with hosts.
      */
     public static boolean mayShareCluster(String one, String other) {
         return match(one, other) && one.equals(HOST) == other.equals(HOST);

@@ -17,8 +17,8 @@ public enum ProtocolErrorPhrase {
     UNREADABLE_CALL("request of kind %s: "),
 
     /**
-     * The caller's certificate lacks the member role. An older release also sends this phrase in response to an unknown
-     * RPC type, because it assumes that unknown types are reserved for members.
+     * The caller's TLS certificate does not authorize it to act as a cluster member. An older release also sends this
+     * phrase for an unknown RPC type, because it assumes that only members may use such types.
      */
     NOT_A_MEMBERS_CERTIFICATE("the certificate is not that of a member"),
 
@@ -28,19 +28,19 @@ public enum ProtocolErrorPhrase {
      */
     NO_MEMBER("%s is no member"),
 
-    /** A learner's promotion is delayed until other, lagging members respond. */
+    /** A learner cannot be promoted until other members, which are lagging, have responded. */
     WAITS_FOR_OTHERS("no voter is added meanwhile"),
 
     /**
-     * A joining host wants to replace the host that had its address, but some groups need the old host for their
-     * majority.
+     * A joining host wants to replace the previous host at the same address, but some groups would lose their majority
+     * without that previous host.
      */
     FORMER_HOST_NEEDED("without it these groups would lose their majority"),
 
     /**
-     * The leader has refused a member because it believes that one of the two keeps its state machine on disk and the
-     * other on the heap. Sent by the older release 86047c16, which may be wrong: it assumes an on-disk state machine
-     * for every member whose data format version is above 3.
+     * The leader has refused a member because their state machines seem to differ: one is on disk and the other is on
+     * the heap. Sent by the older release built from commit 86047c16. That release can be mistaken, because it assumes
+     * an on-disk state machine for every member whose data format version is above 3.
      */
     MACHINE_ON_HEAP("has its state machine on the heap"),
 
@@ -69,7 +69,7 @@ public enum ProtocolErrorPhrase {
         return template;
     }
 
-    /** Returns this refusal's phrase with the given subject filled in. */
+    /** Returns the text of this error phrase, with its {@code %s} placeholder replaced by {@code subject}. */
     public String words(Object subject) {
         return template.replace("%s", subject.toString());
     }

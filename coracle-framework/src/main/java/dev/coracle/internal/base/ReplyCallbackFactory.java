@@ -11,7 +11,7 @@ public final class ReplyCallbackFactory {
 
     private ReplyCallbackFactory() {}
 
-    /** Returns a failure that names no leader. */
+    /** Returns a failure that carries no hint about who the leader is. */
     public static Failure failure(Failure.Kind kind, String text) {
         return new Failure(kind, RawNode.NONE, text);
     }

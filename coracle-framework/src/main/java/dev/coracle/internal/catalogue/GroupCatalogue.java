@@ -147,8 +147,8 @@ public final class GroupCatalogue implements StateMachine<GroupCatalogueCommand,
             refusal = "no voter has an id of at most " + ReplicaMetadata.MAX_HOST_ID
                     + ", which a host needs to run groups";
         } else if (refusal == null && areOnVoters(layouts) && hasRoom(next)) {
-            // The planned placement of the replicas is still valid, so create the groups. With an outdated placement,
-            // no group is created, and the host that declared the groups tries again later.
+            // The planned replica placement is still valid, so create the groups. If it were outdated, the host that
+            // declared the groups would have to try again later.
             publish(next);
         }
         return refusal == null ? ACCEPTED : refusal;

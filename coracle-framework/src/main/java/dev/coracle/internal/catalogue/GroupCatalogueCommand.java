@@ -110,8 +110,9 @@ public sealed interface GroupCatalogueCommand {
     }
 
     /**
-     * Reports that replicas have been permanently removed from their groups. The replicas are identified by their keys
-     * in the shared log. This command is used only for groups that have a replica on every voting host.
+     * Reports that replicas have been permanently removed from their groups. The replicas are identified by the keys
+     * under which their hosts store their logs. This command is used only for groups that have a replica on every
+     * voting host.
      */
     record Forget(List<Long> keys) implements GroupCatalogueCommand {
         private static final int TAG = 2;
@@ -237,9 +238,9 @@ public sealed interface GroupCatalogueCommand {
      *
      * @param layouts the hosts of each group, by group name; a group that is not listed gets a replica on every voting
      *     host
-     * @param firstKey the replica key (the ID of a replica in a host's shared log) that was next in line when this
-     *     command was built. The command is ignored if that key is no longer free, so that a delayed duplicate cannot
-     *     recreate a deleted group
+     * @param firstKey the replica key (the ID of a replica in a host's shared log) that was the first unused key when
+     *     this command was built. The command is ignored if that key is no longer free, so that a delayed duplicate
+     *     cannot recreate a deleted group
      */
     record Create(Declare declare, Map<String, DesiredGroupHosts> layouts, long firstKey)
             implements GroupCatalogueCommand {

@@ -47,9 +47,8 @@ final class GroupCatalogueCommandApplier {
     }
 
     /**
-     * Updates the cluster's metadata with the groups that the application declares on its host builder. Creates the
-     * groups in {@code missing}. The groups in {@code adopted} already exist because they were created at run time, and
-     * are only marked as declared.
+     * Records the groups that the application declares on its host builder. Creates the groups in {@code missing}. The
+     * groups in {@code adopted} were already created at run time, so they are only marked as declared.
      */
     GroupCatalogueState declare(
             List<GroupDeclaration> missing,
@@ -76,8 +75,8 @@ final class GroupCatalogueCommandApplier {
     }
 
     /**
-     * Removes a new group's name from the list of groups that were declared by the application and later deleted.
-     * Returns true if the name was not on that list.
+     * Removes a new group's name from the list of deleted groups that the application had declared at startup. Returns
+     * true if the name was not on that list.
      */
     private boolean takeName(GroupDeclaration declared) {
         boolean isNew = !deletions.declared().contains(declared.name());

@@ -54,7 +54,7 @@ public record GroupCatalogueState(
 
     /**
      * The encoding version that adds per-group replica placement and the flag that pauses replica moves. It is written
-     * only if these features are in use, because release a5da3a54 cannot read it.
+     * only if these features are in use, because the older release built from commit a5da3a54 cannot read it.
      */
     private static final int WITH_ASSIGNMENTS = 2;
 
@@ -136,7 +136,7 @@ public record GroupCatalogueState(
     }
 
     /**
-     * Returns the group with a name that an operator has given.
+     * Returns the group with the given name, which comes from an operator's request.
      *
      * @throws IllegalArgumentException if there is no such group
      */
@@ -164,7 +164,10 @@ public record GroupCatalogueState(
                 .toList();
     }
 
-    /** Returns a copy of this state without the given groups, for planning their replacements. */
+    /**
+     * Returns a copy of this catalogue without the given groups. The copy is used to plan the groups that will replace
+     * them.
+     */
     public GroupCatalogueState without(List<GroupMetadata> rows) {
         return new GroupCatalogueState(
                 hosts, groups.with(rows, List.of()), shards, nextGroup, nextKey, paused, deletions);

@@ -49,7 +49,7 @@ public record GroupMetadata(
         }
     }
 
-    /** Creates the record of a group that has a replica on every host that is a voter in the root group. */
+    /** Creates the metadata of a group that has a replica on every voting host of the cluster. */
     public GroupMetadata(
             long id,
             String name,
@@ -72,8 +72,8 @@ public record GroupMetadata(
     }
 
     /**
-     * Returns the record of the replica from which the group was restored or recovered, if that is the given replica.
-     * Returns null otherwise.
+     * Returns the details of this group's restore or recovery if the group was rebuilt from the given replica's log,
+     * and null otherwise.
      */
     public @Nullable RestoreSourceReplica seedOf(ReplicaMetadata replica) {
         return seed != null && seed.key() == replica.key() ? seed : null;
@@ -149,9 +149,9 @@ public record GroupMetadata(
     }
 
     /**
-     * Replaces this group's member IDs in an error or warning text with the IDs of the members' hosts, which operators
-     * know. Unlike {@link ReplicaMetadata#namingHosts}, this method also replaces IDs that are not preceded by the word
-     * "node".
+     * Rewrites an error or warning message for operators, who know only host IDs: replaces each of this group's member
+     * IDs with the ID of that member's host. Unlike {@link ReplicaMetadata#namingHosts}, this method also replaces IDs
+     * that do not follow the word "node".
      */
     public String namingHosts(String text) {
         String named = ReplicaMetadata.namingHosts(text);
@@ -177,7 +177,7 @@ public record GroupMetadata(
 
     /**
      * Returns a copy of this record to send to clients. The copy omits {@code assignment}, {@code created} and
-     * {@code seed}, which no client needs and clients of release a5da3a54 cannot decode.
+     * {@code seed}. No client needs these fields, and older clients (built from commit a5da3a54) cannot decode them.
      */
     public GroupMetadata forClients() {
         return new GroupMetadata(id, name, traits, clusterId, firstMembers, additions, replicas);

@@ -32,7 +32,7 @@ public record ReplicaCountsByHost(
 
     /**
      * Adds the given groups' replicas and leaders to the counts, or subtracts them if {@code sign} is -1. Returns the
-     * amount by which {@code assigned} must change.
+     * resulting change in the number of groups that run on only some of the hosts.
      */
     private int count(List<GroupMetadata> rows, int sign) {
         int difference = 0;

@@ -33,7 +33,7 @@ public record ReplicaMetadata(long memberId, long key, boolean leaving) {
         return MEMBER.matcher(text).replaceAll(member -> MemberIds.nameOf(hostOf(Long.parseLong(member.group(1)))));
     }
 
-    /** Returns the host ID that is part of a member ID. */
+    /** Extracts the host ID from a replica's member ID. */
     public static long hostOf(long memberId) {
         return memberId & MAX_HOST_ID;
     }

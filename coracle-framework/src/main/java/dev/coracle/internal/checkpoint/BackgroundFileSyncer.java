@@ -38,7 +38,7 @@ final class BackgroundFileSyncer {
      */
     private final long[] offsets;
 
-    /** The offset in the incoming checkpoint's byte stream up to which a partially written file was last synced. */
+    /** How many bytes of the checkpoint had been received when an incomplete file was last synced. */
     private long caughtUpAt;
 
     /** The number of files synced so far. Written only while holding the lock on {@code this}. */

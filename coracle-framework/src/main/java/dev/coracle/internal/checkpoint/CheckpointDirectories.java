@@ -84,8 +84,8 @@ public final class CheckpointDirectories implements AutoCloseable {
         }
 
         /**
-         * Returns an unused temporary path in which a new checkpoint can be written before it is renamed to its final
-         * name.
+         * Returns an unused temporary path for a new checkpoint. The checkpoint is written there, and later renamed to
+         * its final name.
          */
         DirectoryTree newTemporary() throws IOException {
             synchronized (CheckpointDirectories.this) {
@@ -216,8 +216,8 @@ public final class CheckpointDirectories implements AutoCloseable {
 
     /**
      * Tries to free disk space when a checkpoint from the leader does not fit. Requests a new local snapshot if that
-     * would be smaller than the current local checkpoint. The request is needed because only applying entries triggers
-     * regular snapshots, and this member applies none while it waits for the leader's checkpoint.
+     * would be smaller than the current local checkpoint. The request is needed because regular snapshots are triggered
+     * by applying entries, and this member applies no entries while it waits for the leader's checkpoint.
      */
     void onLackOfRoom() {
         Checkpoint newest = newest();

@@ -11,9 +11,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Reads and writes a text file in a checkpoint that names the files that the state machine copied into the checkpoint
- * rather than hard-linked. When the state is restored, these files are always copied back, even if the state machine's
- * {@code neverChanges} method returns true for them. This keeps a bug in that method from corrupting the checkpoint.
+ * Reads and writes a checkpoint's list of copied files. This text file names the files that the state machine copied
+ * into the checkpoint instead of hard-linking them. A restore always copies these files back, even if the state
+ * machine's {@code neverChanges} method returns true for them. A bug in that method therefore cannot corrupt the
+ * checkpoint.
  */
 final class CopiedFilesManifest {
     static final String NAME = ".coracle-copies";

@@ -26,7 +26,7 @@ final class CorruptFileMonitor {
     private final AtomicBoolean pending = new AtomicBoolean();
 
     /**
-     * A file that has failed its check.
+     * A checkpoint file that was found to be corrupt or unreadable.
      *
      * @param cause the error; an {@link IOException} means that the file is unreadable, which may be temporary
      */

@@ -56,7 +56,7 @@ final class DiskSnapshotInProgress implements StateMachineSnapshotter.PinnedFile
     private @Nullable DirectoryTree stage;
 
     /**
-     * A checkpoint as the state machine created it.
+     * The files of a checkpoint that the state machine has just created.
      *
      * @param files the attributes of the checkpoint's files, recorded before the next command was applied
      * @param copies the names of the files that are copies rather than hard links
@@ -82,8 +82,8 @@ final class DiskSnapshotInProgress implements StateMachineSnapshotter.PinnedFile
     }
 
     /**
-     * Has the state machine create the checkpoint. Called on the state machine's thread. A failure is reported later by
-     * {@link #writeTo}.
+     * Asks the state machine to create the checkpoint. Called on the state machine's thread. A failure is reported
+     * later by {@link #writeTo}.
      */
     void take(DiskStateMachine<?, ?> machine) {
         try {
@@ -192,9 +192,9 @@ final class DiskSnapshotInProgress implements StateMachineSnapshotter.PinnedFile
                     if (shared) {
                         throw stopNow(reason);
                     }
-                    // The state machine has modified a file of the previous checkpoint, which is a bug, so the member
-                    // must stop. Delay the stop until the new checkpoint is recorded. The new checkpoint has an intact
-                    // copy of the file, so the application can restart from that checkpoint once the bug is fixed.
+                    // A bug in the state machine has modified a file of the previous checkpoint, so the member must
+                    // stop. Delay the stop until the new checkpoint is recorded. The new checkpoint has an intact copy
+                    // of the file, so the application can restart from that checkpoint once the bug is fixed.
                     checkpoints.afterNextPurge(() -> stop.accept(reason));
                 }
                 if (shared) {

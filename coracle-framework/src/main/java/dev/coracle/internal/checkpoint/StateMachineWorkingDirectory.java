@@ -35,8 +35,8 @@ public final class StateMachineWorkingDirectory {
     private static final String SUBDIRECTORY = "work";
 
     /**
-     * The name of an empty marker file next to the working directory, which shows that Coracle may empty the directory.
-     * Without the marker, the directory's contents belong to the user.
+     * The name of an empty marker file next to the working directory. If the marker exists, Coracle may delete the
+     * directory's contents. Otherwise the contents belong to the user.
      */
     private static final String MARKER = NAME + ".disposable";
 
@@ -86,8 +86,8 @@ public final class StateMachineWorkingDirectory {
     }
 
     /**
-     * Returns a predicate that tests whether a file, given by its attributes, is in the working directory now or has a
-     * hard link there.
+     * Returns a predicate on a file's attributes. It tests whether the working directory currently contains that file,
+     * or a hard link to it.
      */
     Predicate<Disk.@Nullable Attributes> files() throws IOException {
         Set<Object> identities = new HashSet<>();

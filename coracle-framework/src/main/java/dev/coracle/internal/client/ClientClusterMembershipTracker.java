@@ -64,17 +64,21 @@ public final class ClientClusterMembershipTracker {
     private final Caller caller;
     private final World.Worker worker;
 
-    /** The pending call for each address. There is at most one per address, and all searches share it. */
+    /**
+     * The pending request for the member list, by address. Concurrent searches for the leader share these requests, so
+     * that each address has at most one.
+     */
     private final Map<String, CompletableFuture<MembersReply>> pending = new HashMap<>();
 
     /**
-     * Member addresses from responses that named no leader, each mapped to the cluster that listed the address. Used
-     * only until the client has learned its cluster's ID.
+     * Addresses learned from members that knew of no leader. Each address is mapped to the cluster of the member that
+     * reported it. Used only until the client has learned its cluster's ID.
      */
     private final Map<String, ClusterIdentity> hints = new LinkedHashMap<>();
 
     /**
-     * The IDs of the clusters that this client has left in order to follow a cluster that was restored from their data.
+     * The IDs of this client's previous clusters. The client leaves a cluster when it switches to one that was restored
+     * from that cluster's data.
      */
     private final Set<Long> left = new HashSet<>();
 
@@ -206,8 +210,8 @@ public final class ClientClusterMembershipTracker {
     }
 
     /**
-     * Adopts the cluster ID of the given response, unless this client already has a cluster ID. Used for a cluster of
-     * hosts whose root group has no leader, while one of its other groups has one.
+     * Adopts the cluster ID of the given response, unless this client already has a cluster ID. Used when the hosts'
+     * metadata group (the root group) has no leader, but another group on those hosts does.
      */
     void bindToHosts(MembersReply reply) {
         if (id == 0) {

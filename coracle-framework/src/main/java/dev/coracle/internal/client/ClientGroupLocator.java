@@ -70,8 +70,8 @@ final class ClientGroupLocator extends GroupLeaderHostLocator implements GroupLo
     }
 
     /**
-     * Returns whether {@code row} describes a group that was created later than the group that this locator first found
-     * under the same name.
+     * Returns whether the group has been deleted and recreated, that is, whether {@code row} describes a newer group
+     * than the one that this locator first found.
      */
     boolean precedes(GroupMetadata row) {
         Place known = first;

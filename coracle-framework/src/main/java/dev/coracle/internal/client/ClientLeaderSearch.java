@@ -31,8 +31,8 @@ final class ClientLeaderSearch {
          */
         LEADER(2500),
         /**
-         * The search looks for a member that knows the leader. If none responds within the time limit, any member is
-         * accepted.
+         * The search looks for a member that knows who the leader is. If none responds within the time limit, any
+         * member is accepted.
          */
         MEMBER(1000);
 
@@ -181,8 +181,9 @@ final class ClientLeaderSearch {
             if (error == null) {
                 result.complete(reply);
             } else {
-                // If the search and the attempt to switch to a restored cluster both failed because a different cluster
-                // responded, report the second error. It may also explain why the client did not switch.
+                // Both the search and the attempt to switch to a restored cluster have failed. If both errors say that
+                // a different cluster responded, report the second one, which may also explain why the client did not
+                // switch.
                 Throwable reason = RpcClientUtils.isOtherCluster(error) && RpcClientUtils.isOtherCluster(mostTelling)
                         ? error
                         : mostTelling;

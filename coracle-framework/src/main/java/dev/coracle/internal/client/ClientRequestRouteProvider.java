@@ -59,7 +59,7 @@ public final class ClientRequestRouteProvider implements RequestEntryPoint {
     private volatile boolean closed;
 
     /**
-     * Creates the client's core without contacting any member. Closing this object also closes {@code caller} and
+     * Creates an instance without contacting any member. Closing this object also closes {@code caller} and
      * {@code worker}.
      */
     public ClientRequestRouteProvider(Options options, World world, Caller caller, World.Worker worker) {

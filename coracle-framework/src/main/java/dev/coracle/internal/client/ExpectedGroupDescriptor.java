@@ -31,8 +31,8 @@ record ExpectedGroupDescriptor(String name, String type, String kind, String set
     }
 
     /**
-     * Returns the error message for a host that does not recognize the group's cluster ID, and therefore runs no
-     * replica of the group.
+     * Returns the error message that says that a host runs no replica of the group. It is used when the host does not
+     * recognize the group's cluster ID.
      */
     String noReplicaAt(String address) {
         return address + " runs no replica of \"" + name + "\": the host lacks the type \"" + type

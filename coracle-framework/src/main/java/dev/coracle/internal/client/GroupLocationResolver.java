@@ -199,8 +199,8 @@ final class GroupLocationResolver {
     }
 
     /**
-     * If a host has no replica of any requested group, moves it to the end of the order in which later lookups ask the
-     * hosts. Such a host does not know the leaders of those groups.
+     * Makes later lookups ask a host last if it has no replica of any requested group. Such a host cannot say who leads
+     * those groups.
      */
     private void suspectBystanders(MembersReply asked, GroupLocations reply) {
         for (Member host : asked.list().members()) {

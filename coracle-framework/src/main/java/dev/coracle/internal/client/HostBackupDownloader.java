@@ -58,7 +58,10 @@ public final class HostBackupDownloader {
     private final long number;
     private final List<String> warnings = new ArrayList<>();
 
-    /** Whether the cluster's catalogue of groups was ever read without confirmation by a majority of the hosts. */
+    /**
+     * Whether this backup has used a list of groups that no majority of the hosts confirmed, and that may therefore be
+     * stale.
+     */
     private boolean unconfirmed;
 
     /**
@@ -306,9 +309,8 @@ public final class HostBackupDownloader {
     }
 
     /**
-     * Throws an exception if the group was deleted while its backup was downloaded. In that case, the downloaded data
-     * may belong to a newer group with the same name. That group's type may differ from the type that the backup
-     * records.
+     * Throws an exception if the group was deleted while its backup was downloaded. The data could then belong to a
+     * newer group that has the same name, but not the type that the backup records.
      */
     private void requireNoSuccessor(MembersReply host, GroupMetadata row) throws IOException {
         byte[] request = GroupLocations.request(List.of(row.name()));

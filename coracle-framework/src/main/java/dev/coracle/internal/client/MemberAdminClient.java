@@ -136,8 +136,8 @@ public final class MemberAdminClient {
     }
 
     /**
-     * Checks that this client has the administrator role by requesting one member's status, which every version gives
-     * only to administrators.
+     * Checks that this client has the administrator role. The check requests a member's status, because every release
+     * refuses that request from other clients.
      */
     public CompletableFuture<Boolean> checkAdministrator() {
         return run(
@@ -313,8 +313,8 @@ public final class MemberAdminClient {
                                     timeout.toNanos(),
                                     address -> cluster.ask(address)
                                             // Check that the member's state machine responds before starting the
-                                            // operation. Otherwise a state machine that was already stuck would later
-                                            // seem to have been hung by this operation.
+                                            // operation. Otherwise, if it was already stuck, this operation would be
+                                            // blamed for the hang.
                                             .thenCompose(member -> probeStateMachine(member)
                                                     .thenCompose(responds -> requireUnharmed(asked))
                                                     .thenCompose(unharmed -> {

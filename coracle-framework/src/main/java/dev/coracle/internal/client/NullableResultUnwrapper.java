@@ -14,7 +14,8 @@ public final class NullableResultUnwrapper<R extends @Nullable Object>
     private final Codec<R> wrapped;
     private final ClientClusterMembershipTracker cluster;
 
-    @SuppressWarnings("NullAway") // R is nullable whenever the state machine can return null.
+    // Null results are allowed: the type R is nullable whenever the state machine can return null.
+    @SuppressWarnings("NullAway")
     private NullableResultUnwrapper(Codec<R> plain, ClientClusterMembershipTracker cluster) {
         this.plain = plain;
         this.wrapped = Codec.nullable(plain);

@@ -59,7 +59,9 @@ public final class OnlineRestoreClient {
     private final World world;
     private final MembersReply hosts;
 
-    /** For each host, the IDs (replica keys) of the restored logs whose upload has started. */
+    /**
+     * The logs that this restore has started to upload, by host. Each log is identified by its replica's storage key.
+     */
     private final Map<Long, List<Long>> keys = new TreeMap<>();
 
     private final List<LastEvent> lastEvents = new ArrayList<>();

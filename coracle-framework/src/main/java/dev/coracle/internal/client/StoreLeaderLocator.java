@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 record StoreLeaderLocator(ClientClusterMembershipTracker cluster, LeaderLocator members, LeaderLocator group)
         implements LeaderLocator {
     /**
-     * Describes the Raft group that runs the store in a cluster of multi-group hosts. The group's name, type and
-     * cluster kind are all {@code "store"}.
+     * Describes the Raft group that runs the store in a cluster of multi-group hosts. The group's name, its type name
+     * and its kind of application are all {@code "store"}.
      */
     static final ExpectedGroupDescriptor GROUP = new ExpectedGroupDescriptor(
             ApplicationKindCompatibility.STORE,

@@ -43,8 +43,8 @@ public final class StoreRpcCaller implements Caller {
     }
 
     /**
-     * Sets the tracker of the client's cluster. Once the tracker has found the cluster, it determines whether calls go
-     * to standalone members or to hosts.
+     * Sets the tracker that discovers the client's cluster. Once the cluster is known, this caller uses the tracker to
+     * decide whether it is calling standalone members or multi-group hosts.
      */
     void follow(ClientClusterMembershipTracker binding) {
         cluster = binding;

@@ -19,9 +19,9 @@ public final class SessionSequenceWindow {
     private long nextSequence;
 
     /**
-     * In a resumed session, the previous client is known to have used no sequence number from this one on. The value is
-     * unknown until a command succeeds. The cluster answers a command only if its number is within the window size of
-     * the highest number used, so a success gives an upper bound on the used numbers.
+     * For a resumed session, an exclusive upper bound on the sequence numbers that the previous client used. The bound
+     * is unknown until a command succeeds. A success reveals it, because the cluster answers a command only if its
+     * sequence number is within the window size of the highest number used.
      */
     private long firstUnused;
 

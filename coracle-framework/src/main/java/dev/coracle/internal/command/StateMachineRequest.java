@@ -9,7 +9,10 @@ import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.LeaderTaskCodec;
 import org.jspecify.annotations.Nullable;
 
-/** A request to the leader that the state machine answers. Its result is encoded with the application's codec. */
+/**
+ * A request that is sent to the leader and handled by its state machine. The result is encoded with the application's
+ * codec.
+ */
 interface StateMachineRequest<R extends @Nullable Object> extends LeaderTask<R> {
     Codec<R> results();
 

@@ -77,8 +77,8 @@ public record ClusterIdentityFile(
         public static final Founding NONE = of(0);
 
         /**
-         * Returns the bootstrap record for a cluster file that stores the number of initial members but no data format
-         * version. Version 8 is assumed, because releases at that version wrote such files.
+         * Returns the bootstrap record for a cluster file that stores the number of initial members, but not the data
+         * format version. Only releases with format version 8 wrote such files, so that version is assumed.
          */
         public static Founding of(int founders) {
             return new Founding(founders, CompatibilityVersion.RECORDED_EFFECTS.level());
@@ -86,7 +86,7 @@ public record ClusterIdentityFile(
     }
 
     /**
-     * The record of former members.
+     * The history of member IDs, as far as this node knows it.
      *
      * @param removed the IDs of removed members
      * @param nextId an ID that is higher than all member IDs that this node has seen; at least 1
@@ -116,9 +116,9 @@ public record ClusterIdentityFile(
     private static final String TEMPORARY = NAME + ".tmp";
 
     /**
-     * The newest version of the cluster file's format. The version that is written depends on the minimum format level
-     * that the data directory requires. Releases and tools that are too old for the directory then reject the file's
-     * version, instead of misreading the directory.
+     * The newest version of the cluster file's format. The version that is written depends on the minimum data format
+     * version (level) that the data directory requires. Releases and tools that are too old for the directory then
+     * reject the file's version, instead of misreading the directory.
      *
      * <p>File version 2 is written for level 3, version 3 for checkpoints, version 4 for level 5 (which adds the key
      * {@code on-disk}), version 5 for levels 6 and 7, version 6 for level 8, and version 7 for level 9.
@@ -433,7 +433,10 @@ public record ClusterIdentityFile(
                 : floor;
     }
 
-    /** Returns a dialect's name in files and messages: {@code native} or {@code raft-rs}. */
+    /**
+     * Returns the name under which a wire and log format (a dialect) appears in files and messages: {@code native} or
+     * {@code raft-rs}.
+     */
     public static String dialectText(Dialect dialect) {
         return dialect.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
@@ -454,9 +457,9 @@ public record ClusterIdentityFile(
     }
 
     /**
-     * Returns whether the cluster was bootstrapped with the data directory IDs (incarnations) of all its initial
-     * members already known. In such a cluster, a member can use its member ID without confirmation from the others.
-     * The cluster file records this by listing the node's own ID in {@code confirmed}.
+     * Returns whether the data directory IDs (incarnations) of all initial members were known when the cluster was
+     * bootstrapped. In such a cluster, a member can use its member ID without confirmation from the others. The cluster
+     * file records this by listing the node's own ID in {@code confirmed}.
      */
     public boolean knowsAllFounders() {
         return confirmed.containsKey(id);

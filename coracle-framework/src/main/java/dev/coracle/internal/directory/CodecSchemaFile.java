@@ -71,8 +71,8 @@ public final class CodecSchemaFile {
                 requireCompatible(stored, shape, settings);
                 if (!settings.namedCodecs.isEmpty() || settings.machine instanceof SchemaRecordingStateMachine) {
                     // Merge the stored and the current schema, so that the file keeps the types and fields that the
-                    // application has removed. Stored data may still use them. The member would not notice that at
-                    // startup, when it decodes nothing with the additional codecs in namedCodecs.
+                    // application has removed. Stored data may still use them. Startup would not reveal such data,
+                    // because it does not use the additional codecs (namedCodecs).
                     CodecSchema union = CodecSchemaMerger.of(stored, shape);
                     changed = union.equals(stored) ? null : union;
                     return;
@@ -86,8 +86,8 @@ public final class CodecSchemaFile {
     }
 
     /**
-     * Returns the codecs in {@code settings.namedCodecs} and the codecs of the event topics. Their schemas are checked
-     * in addition to those of the commands and results.
+     * Returns the application's additional codecs in {@code settings.namedCodecs} and the codecs of the event topics.
+     * Their schemas are checked in addition to those of the commands and results.
      *
      * <p>Topics are checked because a new release must decode any events that the previous release left unpublished. On
      * a host, all of the host's topics are included, because a group may emit events to any of them.

@@ -221,17 +221,20 @@ public final class DataDirectory implements AutoCloseable {
         return path.resolve(DataSubdirectories.SNAPSHOTS);
     }
 
-    /** Returns the cluster file, or null if the directory holds no member. */
+    /**
+     * Returns the contents of the file that identifies this directory's member and cluster, or null if there is no such
+     * file.
+     */
     public @Nullable ClusterIdentityFile file() {
         return file;
     }
 
-    /** Returns the cluster file. The directory must hold a member. */
+    /** Returns the contents of the file that identifies this directory's member and cluster. The file must exist. */
     public ClusterIdentityFile member() {
         return Objects.requireNonNull(file);
     }
 
-    /** An update of the cluster file. */
+    /** An update of the cluster file, which records the identity of this directory's member and cluster. */
     public interface Change {
         ClusterIdentityFile of(ClusterIdentityFile file);
     }
@@ -363,9 +366,9 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Returns the hexadecimal ID of another cluster that has made this member stop, or null if there is none. A member
-     * that bootstrapped a cluster alone stops if an existing cluster contacts it, because that shows that the new
-     * cluster was created by mistake.
+     * Returns the hexadecimal ID of the other cluster that caused this member to stop, or null if there is none. If a
+     * member bootstraps a new cluster alone and an existing cluster then contacts it, the bootstrap was a mistake, and
+     * the member stops.
      */
     public @Nullable String stoppedBy() {
         String other = founder.value();
@@ -373,8 +376,8 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Durably records that this member, which bootstrapped a cluster alone, has stopped because the existing cluster
-     * with the given ID contacted it.
+     * Durably records that this member has stopped because it bootstrapped a new cluster by mistake. The argument
+     * identifies the existing cluster, which revealed the mistake by contacting this member.
      */
     public synchronized void setStoppedBy(String clusterId) throws StorageException {
         requireOpen();
@@ -444,8 +447,8 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Records that another member has accepted a connection from this node since this node last started. By doing so,
-     * that member has learned the ID of this node's latest startup.
+     * Records that another member knows the ID of this node's latest startup. A member learns that ID when it accepts a
+     * connection from this node.
      */
     public void startAdmitted() {
         starts.startAdmitted();

@@ -29,7 +29,7 @@ final class DataSubdirectories {
      */
     private static final String LEFT = ".left-";
 
-    /** The suffix of the file next to a log that records how much of the log is durable. */
+    /** The name suffix of a log's companion file, which records how much of the log is durable. */
     private static final String SYNCED_SUFFIX = ".synced";
 
     static final String WAL = "wal";
@@ -209,8 +209,8 @@ final class DataSubdirectories {
     }
 
     /**
-     * Returns the given subdirectory names. For the data directory of a multi-group host, the list also starts with the
-     * subdirectory that holds the host's groups.
+     * Returns the given subdirectory names. On a multi-group host, prepends the name of the subdirectory that holds the
+     * groups.
      */
     private List<String> withHostParts(String... names) {
         return Stream.concat(isHost ? Stream.of(HostDirectoryLayout.GROUPS) : Stream.empty(), Stream.of(names))

@@ -30,15 +30,16 @@ public record NodeStartHistory(long generation, int admitted, List<Long> ids) {
     static final int MAX_STARTS = 32;
 
     /**
-     * The limit on startups in the history that no other member is known to have seen. Without this limit, a member in
-     * a crash loop would fill the history with such startups, and evict the last one that the other members remember.
+     * The maximum number of unconfirmed startups in the history. A startup is confirmed once another member is known to
+     * have seen it. Without this limit, a crash loop would fill the history, and evict the last startup that the other
+     * members remember.
      */
     private static final int MAX_UNKNOWN = 8;
 
     /**
-     * How far a startup's counter may be below the oldest counter in the history for that startup to count as evicted.
-     * A startup with an even lower counter is assumed to come from a different history. The limit is small, so that the
-     * fully random IDs of older versions rarely fall within it.
+     * The number of startups before the oldest recorded one that are presumed to have been evicted from this history. A
+     * startup ID with an even lower counter is assumed to come from a different history. The number is small, so that
+     * the fully random IDs of older versions rarely fall into this range.
      */
     private static final int MAX_EVICTED_AGE = 1 << 20;
 
@@ -68,9 +69,9 @@ public record NodeStartHistory(long generation, int admitted, List<Long> ids) {
     }
 
     /**
-     * Returns whether the start history was probably last written by an older Coracle version. Such versions do not
-     * update the file's third slot, so this method checks whether that slot is outdated. A crash during a write can
-     * cause a false positive.
+     * Returns whether the start history was probably last written by an older Coracle version. The file holds three
+     * copies of the history, and older versions do not update the third, so this method checks whether that copy is
+     * outdated. A crash during a write can cause a false positive.
      */
     static boolean wasLastWrittenByOlderVersion(Disk disk, Path directory) throws IOException {
         long newest = read(disk, directory).generation;
@@ -113,8 +114,8 @@ public record NodeStartHistory(long generation, int admitted, List<Long> ids) {
     }
 
     /**
-     * Returns whether a node with the start history {@code ids} may have had the given start ID. This is true if the ID
-     * is in the list, or is old enough to have been evicted from the list.
+     * Returns whether the given startup ID may belong to the node whose recent startups are {@code ids}. This is true
+     * if the ID is in that list, or is old enough to have been evicted from it.
      */
     public static boolean mayInclude(List<Long> ids, long start) {
         int age = (int) (ids.get(0) >>> Integer.SIZE) - (int) (start >>> Integer.SIZE);

@@ -59,9 +59,9 @@ final class NodeStartHistoryWriter {
             starts = starts.withAdmitted();
             starts.write(disk, path);
         } catch (IOException e) {
-            // Only log the failure. The write merely records that another member has accepted this start of the node.
-            // That record matters only in the rare case that many unaccepted starts follow, which would otherwise push
-            // this start out of the history.
+            // Only log the failure. The write merely records that another member has seen this startup, which protects
+            // the startup from being evicted from the history. That matters only if the node then restarts many times
+            // without reaching any member.
             LOG.debug("{} cannot be written", path.resolve(NodeStartHistory.NAME), e);
         }
     }

@@ -19,17 +19,17 @@ import org.jspecify.annotations.Nullable;
  */
 abstract class CallbackDispatchingFuture<T extends @Nullable Object> extends CompletableFuture<T> {
     /**
-     * The value of {@link #need} for a future that is known at its creation to need the state machine's thread in order
-     * to complete.
+     * The value of {@link #need} if it is clear from the start that only the state machine's thread can complete this
+     * future.
      */
     static final CompletableFuture<Boolean> NEEDS_APPLIER = completedFuture(true);
 
     final CallbackDispatcher dispatcher;
 
     /**
-     * A future that completes as soon as this future is known to depend on the state machine's thread, or null if this
-     * future can never depend on that thread. The field is not reassigned after this future has been returned to the
-     * application.
+     * Signals that only the state machine's thread can complete this future. The signal is itself a future, because
+     * that dependency may be discovered late. Null if there can never be such a dependency. The field is not reassigned
+     * after this future has been returned to the application.
      */
     @Nullable
     CompletableFuture<Boolean> need;
@@ -159,8 +159,8 @@ abstract class CallbackDispatchingFuture<T extends @Nullable Object> extends Com
     }
 
     /**
-     * Returns a copy of {@link #need} for a derived stage. The copy completes when the original does. The caller may
-     * also complete the copy, to mark only the derived stage as dependent on the state machine's thread.
+     * Returns a derived stage's own copy of {@link #need}, the signal that this future depends on the state machine's
+     * thread. Completing the original also completes the copy, but completing the copy affects only the derived stage.
      */
     private CompletableFuture<Boolean> extensibleNeed() {
         if (need == null || isDone()) {

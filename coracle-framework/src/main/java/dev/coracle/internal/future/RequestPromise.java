@@ -60,7 +60,7 @@ public class RequestPromise<T extends @Nullable Object> extends CallbackDispatch
      */
     private volatile @Nullable Thread waiter;
 
-    /** The latch on which all further threads wait. Created by the first thread that needs it. */
+    /** The latch for all waiting threads other than the first. It is created only when needed. */
     private volatile @Nullable CountDownLatch others;
 
     /** The next older promise in {@link CallbackDispatcher}'s stack of pending promises. */
@@ -105,8 +105,8 @@ public class RequestPromise<T extends @Nullable Object> extends CallbackDispatch
     }
 
     /**
-     * Wakes all threads that wait for this promise. Returns true if a thread is registered in {@link #waiter}, the
-     * field for the first waiting thread.
+     * Wakes all threads that wait for this promise. Returns true if the first of them, {@link #waiter}, is still
+     * registered.
      */
     private boolean wake() {
         CountDownLatch latch = others;

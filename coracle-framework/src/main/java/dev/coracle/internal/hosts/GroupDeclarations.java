@@ -80,9 +80,8 @@ public record GroupDeclarations(List<Declared> all, List<GroupTypeSettings<?, ?,
     }
 
     /**
-     * Returns the type with which this host runs a group. If the host declares the group, that is the declared type.
-     * Otherwise it is the registered type that has the same name as {@code given}. If there is no such type either, it
-     * is {@code given} itself.
+     * Returns the group type that this host uses for a group. In order of preference, that is the type in the host's
+     * declaration of the group, the registered type with the same name as {@code given}, or {@code given} itself.
      */
     public GroupTypeSettings<?, ?, ?> typeOf(String group, GroupTypeSettings<?, ?, ?> given) {
         Declared declared = named(GroupNames.setOf(group));

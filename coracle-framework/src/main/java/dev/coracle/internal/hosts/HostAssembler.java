@@ -219,8 +219,8 @@ final class HostAssembler implements HostStartupExtension {
                 directory,
                 resources,
                 settings.startTimeoutNanos());
-        // Start watching for the replacement of lost hosts' replicas only after the root group's log has been replayed.
-        // Until then, this host does not know which hosts were lost.
+        // Wait for the root group's log to be replayed, because this host does not know until then which hosts were
+        // lost. Then start checking whether their replicas have been replaced.
         var unused = following.thenRun(() -> resources.worker.execute(copies::watch));
         HostHealth health = new HostHealth(
                 root.node().id(),

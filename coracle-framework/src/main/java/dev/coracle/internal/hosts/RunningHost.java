@@ -137,7 +137,8 @@ public final class RunningHost {
             }
         });
         if (root.node().get() == null) {
-            // Do not wait: the other initial hosts have not confirmed this host's ID yet.
+            // Do not wait for the replicas to start, because the other initial hosts have not confirmed this host's ID
+            // yet.
             return;
         }
         await(hosting.following());
@@ -224,7 +225,10 @@ public final class RunningHost {
                 });
     }
 
-    /** Replies once every replica that has not stopped knows a leader. Checks ten times per tick. */
+    /**
+     * Completes the reply once every replica on this host either knows its leader or has stopped. Polls ten times per
+     * Raft tick.
+     */
     public void awaitLeaders(long deadlineNanos, Reply<VoidResult> reply) {
         Optional<String> missing = replicas.own().stream()
                 .map(ReplicaStatusCollector::whyLeaderless)

@@ -52,8 +52,8 @@ final class ValidatedGroupDeclarations implements GroupTypeRegistry {
     private boolean hasEffects;
 
     /**
-     * The names of the group types for which {@link #planFor} has already warned that the cluster uses them but this
-     * host does not know them. Used only on the root group's worker thread.
+     * The group types that the cluster uses but this host lacks, and about which {@link #planFor} has already logged a
+     * warning. Used only on the root group's worker thread.
      */
     private final Set<String> missingTypes = new HashSet<>();
 

@@ -107,9 +107,9 @@ public final class BootstrapDiscovery implements AutoCloseable {
     private final Caller caller;
 
     /**
-     * How many times this process had told the bootstrapping member that its data directory is empty, when this process
-     * began its latest poll. If the count rises during the poll, the poll's result is invalid, because a new cluster
-     * may now include this process.
+     * The number of promises that this process had made when its latest poll began. A promise tells the bootstrapping
+     * member that this data directory is empty. A further promise during the poll invalidates the poll's result,
+     * because a new cluster may now include this process.
      */
     private long promises;
 

@@ -34,8 +34,8 @@ final class BootstrapProbeResponder implements Admission, CallHandler, Transport
     private final Function<Connection, CertificateRoles> roles;
 
     /**
-     * Addresses, other than those of the initial members, at which a member of this cluster may be running. No cluster
-     * is bootstrapped until each of these addresses has responded that it has no such member. This field and those
+     * Addresses at which a member of an already existing cluster may be running, excluding the initial members'
+     * addresses. No cluster is bootstrapped until a response from each address has ruled that out. This field and those
      * below are guarded by {@code this}.
      */
     private final Set<String> suspects = new LinkedHashSet<>();

@@ -56,9 +56,9 @@ public final class CopiedDirectoryDetector {
     }
 
     /**
-     * The current and previous process of one peer, among those that this member has allowed to connect.
+     * The last two processes of one peer that this member has allowed to connect.
      *
-     * @param recorded the peer's most recent process that sent a start ID in its handshake, if any did
+     * @param recorded the peer's most recent process whose handshake included a startup ID, if any
      */
     private record Known(Run current, @Nullable Run previous, Run recorded) {}
 
@@ -126,9 +126,9 @@ public final class CopiedDirectoryDetector {
                         MemberIds.nameOf(caller.node()) + " runs already, and answers at "
                                 + contacts.addressOf(caller.node()));
             }
-            // Remember the peer's earlier process, in case it connects again. The exception is a process that had no
-            // start ID and the same address as the caller. That process must have exited, because the caller now
-            // listens at its address.
+            // Remember the peer's earlier process, in case it connects again. Forget it, however, if it sent no startup
+            // ID and had the caller's address. It must then have exited, because the caller now listens at that
+            // address.
             Run previous = peer.current.start == 0 && peer.current.address.equals(run.address) ? null : peer.current;
             known.put(caller.node(), new Known(run, previous, run.start == 0 ? last : run));
         }

@@ -38,7 +38,7 @@ public final class DeferredNetworkReference implements Caller {
     public void setPeer(long peer, String address) {
         Network bound = network;
         if (bound == null) {
-            return; // A peer's request can arrive before the network has been set here.
+            return; // The network may still be null, because a peer's request can arrive before it is set.
         }
         try {
             bound.transport().setPeer(peer, address);

@@ -85,7 +85,7 @@ public final class DeferredRaftNodeReference {
         return recoveredCommit;
     }
 
-    /** Returns whether the entry at an index was already known to be committed when the log was opened. */
+    /** Returns whether the entry at the given index was known to be committed at startup, when the log was opened. */
     public boolean wasRecovered(long index) {
         return index <= recoveredCommit;
     }

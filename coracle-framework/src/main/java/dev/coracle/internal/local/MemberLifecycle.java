@@ -19,8 +19,8 @@ public final class MemberLifecycle {
     private final CompletableFuture<StopReason> stopped = new CompletableFuture<>();
 
     /**
-     * The stop reason that was created when a command threw an exception, or null if no command has. It is kept so that
-     * this kind of failure can be distinguished from others.
+     * The stop reason if a command has thrown an exception, and otherwise null. It is kept to distinguish this kind of
+     * failure from others.
      */
     private volatile @Nullable StopReason commandFailure;
 

@@ -109,8 +109,8 @@ public final class GroupMemberAssembler<C, R extends @Nullable Object, S extends
     private final LeaderRequestRouter queryRoute;
 
     /**
-     * The context for leader tasks, created at its first use. A race is harmless, because all threads would create
-     * equal instances.
+     * The components that this member needs to run requests as leader. The object is created on first use. A race is
+     * harmless, because all threads would create equal instances.
      */
     private volatile @Nullable LeaderTaskContext taskContext;
 
@@ -281,9 +281,10 @@ public final class GroupMemberAssembler<C, R extends @Nullable Object, S extends
     }
 
     private CommandSender<C, R> newCommands() {
-        // A session ID consists of a log index, which is unique within a cluster, and this nonce, which must differ
-        // between clusters. The nonce combines the data directory's ID with the cluster ID. The directory's ID alone is
-        // not enough, because a new cluster that is recovered from this directory has the same directory ID.
+        // A session ID consists of a log index and this nonce. The index is unique only within a cluster, so the nonce
+        // must differ between clusters. The nonce combines the data directory's ID with the cluster ID. The directory's
+        // ID alone is not enough, because a new cluster that is recovered from this directory has the same directory
+        // ID.
         long nonce = context.identity().incarnation() ^ context.identity().clusterId();
         return new CommandSender<>(
                 new CommandSender.Options<>(
@@ -330,7 +331,7 @@ public final class GroupMemberAssembler<C, R extends @Nullable Object, S extends
                 settings.version());
     }
 
-    /** Returns the context for leader tasks, or null until the node is running. */
+    /** Returns the components that this member needs to run requests as leader, or null until the node is running. */
     public @Nullable LeaderTaskContext taskContext() {
         LeaderTaskContext known = taskContext;
         if (known != null) {

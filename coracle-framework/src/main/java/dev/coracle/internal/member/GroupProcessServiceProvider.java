@@ -67,8 +67,8 @@ public interface GroupProcessServiceProvider {
     RaiseMinimumVersionTask.Leader versionRaise();
 
     /**
-     * Returns the check that a new node's version is recent enough to join. This member runs the check while it is the
-     * leader.
+     * Returns the check that refuses joining nodes whose release is too old for the cluster. This member runs the check
+     * while it is the leader.
      */
     NewMemberCompatibilityCheck newcomers();
 
@@ -86,8 +86,8 @@ public interface GroupProcessServiceProvider {
     }
 
     /**
-     * Returns the services of the root group, which manages the cluster of hosts, if this group runs on a multi-group
-     * host. Otherwise returns empty.
+     * If this group runs on a multi-group host, returns the services of the host's root group, which manages the
+     * cluster of hosts. Otherwise returns empty.
      */
     default Optional<GroupProcessServiceProvider> hostContext() {
         return Optional.empty();

@@ -38,8 +38,8 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
     private ConfState configuration = Membership.NONE.configuration();
 
     /**
-     * The latest membership that was applied while replaying the Raft log at startup, and that has not been reported in
-     * a log message yet. Null if there is none.
+     * The latest membership from the replay of the Raft log at startup, kept until it has been reported to the logger.
+     * Null if there is none.
      */
     private final AtomicReference<@Nullable Membership> replayed = new AtomicReference<>();
 

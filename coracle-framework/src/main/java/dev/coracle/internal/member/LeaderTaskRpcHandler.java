@@ -67,10 +67,9 @@ final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
     static final long MAX_TIMEOUT_NANOS = TimeUnit.HOURS.toNanos(1);
 
     /**
-     * The time limit for decoding and validating a command that its client retries automatically. If the limit is
-     * exceeded, the command is refused. Decoding and validating block the client's connection. After two seconds
-     * without a response, the client would send the command to other members and block their connections too, so the
-     * limit is shorter than that.
+     * The time limit for decoding and validating a command that its client retries automatically. A slower command is
+     * refused, because this work blocks the client's connection. The limit is below two seconds, after which the client
+     * would retry at other members and block those connections too.
      */
     private static final long MAX_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(1400);
 

@@ -27,8 +27,8 @@ import java.util.function.BooleanSupplier;
 /** Starts a member's Raft node, and reports whether the start has succeeded. */
 public final class RaftNodeStarter {
     /**
-     * The maximum number of times that a member that should become the cluster's first leader tries to start an
-     * election. The attempts are a tenth of a tick apart.
+     * How many times the cluster's designated first leader tries to start an election. The attempts are a tenth of a
+     * Raft tick apart.
      */
     private static final int MAX_CAMPAIGN_ATTEMPTS = 1_000;
 
@@ -153,8 +153,8 @@ public final class RaftNodeStarter {
     public static void requireRunning(MemberLifecycle lifecycle) throws StartException, StorageException {
         StopReason reason = lifecycle.stopReason();
         if (reason == null || reason.kind() == StopReason.Kind.REMOVED) {
-            // The member is running, or it has stopped because it learned that it was removed from the cluster. A
-            // removal does not count as a failed start.
+            // The start has not failed: the member is either running, or has stopped because it was removed from the
+            // cluster.
             return;
         }
         if (reason.cause() instanceof RestoreException failure) {

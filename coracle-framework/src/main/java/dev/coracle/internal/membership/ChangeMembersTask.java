@@ -25,9 +25,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request to add or remove members, modeled on the ChangeConfig call of the raftify library. Each node to add is
- * given by its address. If its ID is 0, the leader assigns it a new ID. A request with several changes enters a joint
- * configuration, which must be left explicitly.
+ * A request to add or remove members, modeled on the ChangeConfig call of raftify, a Rust Raft library. Each node to
+ * add is given by its address. If its ID is 0, the leader assigns it a new ID. A request with several changes enters a
+ * joint configuration, which must be left explicitly.
  *
  * <p>A joining node also sends this request in order to be promoted to voter, because leaders of every version support
  * this request.

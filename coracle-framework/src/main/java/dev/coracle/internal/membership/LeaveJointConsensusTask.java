@@ -11,7 +11,8 @@ import dev.coracle.raft.ConfChangeV2;
 
 /**
  * Makes the leader leave a joint configuration. This task does not run a {@link NewVoterQuorumCheck} to see whether the
- * new voters are available. Its log entry cannot be committed without a majority of them anyway.
+ * new voters are available. The entry that ends the joint configuration cannot be committed without a majority of those
+ * voters anyway.
  */
 public record LeaveJointConsensusTask() implements LeaderTaskWithoutResult {
     @Override

@@ -80,8 +80,8 @@ public final class MemberRemovalHandler {
         CompletableFuture<Boolean> stopped = lifecycle.stopped().thenApply(reason -> true);
         timer.schedule(
                 () -> {
-                    // The timer is closed just before the member stops, and then runs this task early. Do not report
-                    // that as a timeout.
+                    // Closing the timer, which happens just before the member stops, runs this task early. Do not
+                    // report that as a timeout.
                     if (!timer.isClosed()) {
                         stopped.complete(false);
                     }

@@ -43,7 +43,7 @@ public final class MembershipChangeRunner {
 
     /**
      * The timeout for checking whether the existing members alone form a majority of the new voters. The timeout is
-     * short because raftify allows only two seconds for a whole membership change.
+     * short because raftify, a Rust Raft library, allows only two seconds for a whole membership change.
      */
     private static final long QUICK_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -294,8 +294,8 @@ public final class MembershipChangeRunner {
                     if (failure.kind() == Failure.Kind.REFUSED_CONFIG
                             && goal.changes().size() == 1) {
                         // While this change was waiting to remove a member that it had demoted, another request
-                        // promoted that member again. Report a definite failure. After an unknown outcome, the sender
-                        // would retry and undo the promotion.
+                        // promoted that member again. Report a definite failure, because an unknown outcome would make
+                        // the sender retry and undo the promotion.
                         reply.failed(failure);
                     } else {
                         fail(failure);
@@ -355,8 +355,8 @@ public final class MembershipChangeRunner {
 
     /**
      * Returns the address and data directory ID to include in a configuration change for the given member. Every change
-     * must include them, even a demotion. A raftify node replaces a member's stored address with the one in the change,
-     * so it would otherwise lose the address.
+     * must include them, even a demotion. A node that runs the Rust library raftify replaces a member's stored address
+     * with the one in the change, so it would otherwise lose the address.
      */
     private MemberTable.Details known(long id) {
         Map<Long, MemberTable.Details> members =

@@ -103,9 +103,9 @@ public final class MembershipFileWriter {
             }
             waitsForRoom = false;
         } catch (StorageException e) {
-            // On a full disk, a member that uses Coracle's native protocol can write the cluster file later. A raftify
-            // member must stop instead. Its snapshots lack data such as the IDs of removed members, so the cluster file
-            // is the only copy.
+            // The cluster file records the membership. If the disk is full, a member that uses Coracle's native
+            // protocol can write that file later. A member that uses the raft-rs protocol must stop instead, because
+            // the file is its only record of data such as the IDs of removed members.
             if (directory.isFull() && directory.member().dialect() == Dialect.NATIVE) {
                 retryLater(protocol, e);
             } else {

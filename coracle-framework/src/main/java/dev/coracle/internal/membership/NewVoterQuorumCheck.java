@@ -64,14 +64,14 @@ final class NewVoterQuorumCheck {
     private final long maxWaitNanos;
 
     /**
-     * The voters that have been asked whether they have applied the empty log entry that this check proposes as a test.
-     * A voter is removed if the request fails, so that it is asked again.
+     * The voters that have been asked whether they have applied this check's test entry, an empty log entry. If the
+     * request fails, the voter is removed from this set, so that it is asked again.
      */
     private final Set<Long> asked = ConcurrentHashMap.newKeySet();
 
     /**
-     * The voters that have confirmed that they have applied the empty log entry that this check proposes as a test.
-     * Voters whose version cannot send such a confirmation are included too.
+     * The voters that have confirmed applying this check's test entry, an empty log entry. The set also includes voters
+     * whose release cannot send such a confirmation.
      */
     private final Set<Long> applied = ConcurrentHashMap.newKeySet();
 
@@ -79,8 +79,8 @@ final class NewVoterQuorumCheck {
     private final List<Long> joiners;
 
     /**
-     * The joining nodes that need not prove that they are up to date. These nodes store no log entries until their join
-     * request has completed, so they could never pass the check.
+     * The joining nodes that are exempt from having to catch up with the leader. These nodes store no log entries until
+     * their join request has completed, so they could never pass the check.
      */
     private final Set<Long> exemptJoiners = ConcurrentHashMap.newKeySet();
 
@@ -119,7 +119,7 @@ final class NewVoterQuorumCheck {
     }
 
     /**
-     * Returns a failure of a kind that makes the requesting member retry the membership change automatically, until the
+     * Returns a retryable failure. The requesting member then retries the membership change automatically until the
      * request's deadline.
      */
     static Failure retryable(String text) {
@@ -259,9 +259,8 @@ final class NewVoterQuorumCheck {
         byte[] request = RpcClientUtils.awaitAppliedRequest(voter, index, leftNanos);
         var unused = local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(leftNanos))
                 .whenComplete((response, error) -> {
-                    // Treat a rejection of this RPC as success. Coracle's first release and raftify nodes do not
-                    // support the RPC, so for them it is enough to have stored the empty log entry that this check has
-                    // proposed.
+                    // Treat a rejection of this RPC as success. Coracle's first release and the Rust library raftify
+                    // cannot confirm that they have applied the test entry, so it is enough that they have stored it.
                     if (error == null
                             || RpcClientUtils.leaderFailure(error, RawNode.NONE).certainty()
                                     == Failure.Certainty.NOT_DONE) {

@@ -24,8 +24,8 @@ public interface RootMembershipProtocol extends MembershipProtocol {
     Membership initialMembership(ClusterIdentityFile file) throws StartException;
 
     /**
-     * Returns whether this member must wait for a confirmation before it may vote. The confirmation comes from the
-     * cluster's other initial members, and states that no earlier node has used this member's ID.
+     * Returns whether this member must wait, before it may vote, for the other initial members to confirm that no
+     * earlier node has used its ID.
      */
     boolean needsConfirmation(ClusterIdentityFile file);
 
@@ -51,8 +51,9 @@ public interface RootMembershipProtocol extends MembershipProtocol {
     void removalApplied();
 
     /**
-     * Returns the member's identity file, updated from {@code table}. Only data that this protocol does not keep in the
-     * Raft log is added.
+     * Returns the given contents of the member's identity file, extended with any data from {@code table} that this
+     * protocol cannot recover from its log and snapshots. The raft-rs protocol adds the IDs of removed members and the
+     * next free ID. By default, nothing is added.
      */
     default ClusterIdentityFile remember(ClusterIdentityFile file, MemberTable table) {
         return file;

@@ -11,9 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records the cluster kind (the kind of application that the cluster runs) in a data directory that an older version
- * wrote without one. The running application's kind is recorded only if the directory's existing data shows that it
- * belongs to that application. Recording a wrong kind would prevent the right application from starting.
+ * Fills in the cluster kind (the kind of application that the cluster runs) if an older version left it out of the data
+ * directory. The running application's kind is recorded only if the existing data evidently belongs to that
+ * application, because a wrong kind would prevent the right application from starting.
  */
 final class ApplicationKindRecorder {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);

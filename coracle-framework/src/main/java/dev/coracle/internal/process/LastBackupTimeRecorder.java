@@ -128,8 +128,8 @@ final class LastBackupTimeRecorder implements LastBackupTracker {
     }
 
     /**
-     * Exchanges the last backup time with all other members. The future fails if a member is down or runs an older
-     * version.
+     * Sends the time of the last backup to all other members, and learns the times that they know. The future fails if
+     * a member is down or runs an older version.
      */
     private CompletableFuture<?> exchange() {
         if (timer.isClosed() || directory.member().dialect() != Dialect.NATIVE) {

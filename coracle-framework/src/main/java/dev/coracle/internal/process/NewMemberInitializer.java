@@ -171,9 +171,9 @@ final class NewMemberInitializer {
         }
         JoinTicket ticket = seeds.ticket(addresses, incarnation, deadlineNanos);
         if (!ApplicationKindCompatibility.mayShareCluster(settings.kind, ticket.kind())) {
-            // The cluster runs a different kind of application. The contacted member normally refuses such a join, but
-            // cannot detect the mismatch if it runs an older release than its leader or does not know the application's
-            // name.
+            // The cluster runs a different kind of application. Normally the contacted member would have refused the
+            // join. It misses the mismatch, however, if it runs an older release than its leader or does not know the
+            // application's name.
             throw new StartException(
                     StartException.Kind.REFUSED,
                     settings.name("join") + ": the cluster at " + addresses + " runs "

@@ -26,7 +26,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The blocking calls that a starting member makes to its configured seed addresses before its own port is open. */
+/**
+ * Contacts existing cluster members at the addresses in a starting member's settings (the seed addresses). The calls
+ * block, and are made before the member opens its own port.
+ */
 final class SeedAddressClient {
     private static final Duration DIALECT_TIMEOUT = Duration.ofSeconds(3);
     private static final long DIALECT_RETRY_NANOS = 100_000_000;
@@ -50,7 +53,7 @@ final class SeedAddressClient {
     /**
      * Calls each address once, except this node's own.
      *
-     * @return the responses by address; a raftify node's response is empty
+     * @return the responses by address; the response is empty for a node that runs the Rust library raftify
      * @throws StartException if only clusters of a different kind respond
      */
     Map<String, byte[]> callAll(List<String> addresses, CallKind kind, String clusterKind) throws StartException {
@@ -69,7 +72,8 @@ final class SeedAddressClient {
                     replies.put(call.getKey(), call.getValue().join());
                 } catch (CompletionException e) {
                     if (RpcClientUtils.is(CallException.Kind.UNKNOWN_METHOD, e)) {
-                        // The node at this address does not know Coracle's calls, so it is a raftify node.
+                        // This node does not implement Coracle's RPCs, so it must run raftify, the Rust Raft library
+                        // with which Coracle interoperates. Record an empty response to show that it is running.
                         replies.put(call.getKey(), new byte[0]);
                     } else if (RpcClientUtils.isOtherCluster(e)) {
                         otherKind = RpcClientUtils.text(e);
@@ -165,7 +169,8 @@ final class SeedAddressClient {
     }
 
     /**
-     * Asks the other members whether this member, as identified by {@code found}, has been removed from the cluster.
+     * Asks the other members whether this member has been removed from the cluster. {@code found} is the identity file
+     * from this member's data directory.
      */
     boolean wasRemoved(ClusterIdentityFile found) throws StartException {
         List<String> others = settings.seedAddresses().stream()

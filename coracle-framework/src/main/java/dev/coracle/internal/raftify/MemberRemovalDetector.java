@@ -26,7 +26,10 @@ import java.util.concurrent.CompletableFuture;
  * does no further harm in that case, because raftify sends no messages to members that it does not list.
  */
 public final class MemberRemovalDetector {
-    /** The number of election timeouts without a leader after which the voters are queried. */
+    /**
+     * The number of election timeouts without a leader after which this member asks the voters whether it has been
+     * removed.
+     */
     private static final int MAX_LEADERLESS_CHECKS = 10;
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);

@@ -43,8 +43,8 @@ public final class RaftifyLeaderRequestForwarder implements NonCoracleLeaderRequ
         if (!RpcClientUtils.is(CallException.Kind.UNKNOWN_METHOD, error)) {
             return false;
         }
-        // Return true even if a concurrent request has already added the address, because this request must also be
-        // resent in raftify's protocol.
+        // Return true even if a concurrent request has already recorded that this address runs raftify. The current
+        // request must still be resent in raftify's protocol.
         addresses.add(address);
         return true;
     }

@@ -93,7 +93,7 @@ public final class RaftifyMembershipPolicy implements MembershipChangePolicy {
 
     /**
      * Returns a future that completes with true if the joining node runs raftify, and therefore stores no entries until
-     * its join has completed. A raftify node is recognized by its not supporting Coracle's calls.
+     * its join has completed. A node is assumed to run raftify if it does not implement Coracle's RPCs.
      */
     @Override
     public CompletableFuture<Boolean> storesOnlyAfterJoining(LeaderTaskContext local, long joiner) {

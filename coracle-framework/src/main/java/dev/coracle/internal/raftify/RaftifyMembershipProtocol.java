@@ -161,8 +161,8 @@ public final class RaftifyMembershipProtocol implements RootMembershipProtocol {
     }
 
     /**
-     * Stops this member after a log entry has removed its ID, but not while the member still hears from a leader.
-     * raftify reuses IDs, so the entry may have removed an earlier node with the same ID.
+     * Stops this member after a log entry has removed its ID, unless it still hears from a leader. The Rust library
+     * raftify reuses IDs, so the entry may refer to an earlier node with the same ID.
      */
     @Override
     public void removalApplied() {

@@ -118,7 +118,7 @@ final class RaftifyRequestRetrier {
         private final CompletableFuture<A> future = new CompletableFuture<>();
         /**
          * Whether any member has responded with an error. If all attempts fail, such an error is reported in preference
-         * to a later connection failure, which says less.
+         * to a later connection failure, which is less informative.
          */
         private boolean anyResponse;
 

@@ -11,7 +11,7 @@ public final class BytesCodec implements Codec.Plain<byte[]> {
      * Returns an equivalent codec that skips defensive copies, for a caller that copies the bytes itself. The returned
      * codec may return or retain the array that it is given.
      */
-    @SuppressWarnings("unchecked") // If the codec is a BytesCodec, T must be byte[].
+    @SuppressWarnings("unchecked") // The cast is safe, because T must be byte[] if the codec is a BytesCodec.
     public static <T extends @Nullable Object> Codec<T> uncopied(Codec<T> codec) {
         return codec instanceof BytesCodec ? (Codec<T>) UNCOPIED : codec;
     }

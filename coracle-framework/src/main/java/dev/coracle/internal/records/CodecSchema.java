@@ -45,7 +45,8 @@ public record CodecSchema(List<Part> codecs, List<Type> types) {
     }
 
     /**
-     * A named reference to a type, such as a record component. This is an edge of the schema's graph.
+     * One named part of a type, such as a record component. It refers to its own type, and so forms an edge of the
+     * schema's graph.
      *
      * @param type an index into the schema's list of types
      */

@@ -41,8 +41,8 @@ record ResolvedJavaType(Class<?> raw, String name, List<ResolvedJavaType> argume
     }
 
     private static ResolvedJavaType of(Class<?> raw, List<ResolvedJavaType> arguments) {
-        // If no field uses the type variables, as in record Id<T>(long value), drop the type arguments. They then need
-        // not be types that the codec supports.
+        // If no field uses the type variables, as in record Id<T>(long value), drop the type arguments. This allows
+        // even arguments that the codec does not support.
         boolean unused = !arguments.isEmpty() && isComposite(raw) && !usesVariable(raw, new HashSet<>());
         return new ResolvedJavaType(raw, raw.getTypeName(), unused ? List.of() : arguments);
     }

@@ -101,8 +101,8 @@ abstract class TypeEncoding {
         }
 
         /**
-         * Returns an encoding whose reader finds the end of a value by itself. Each value still has a size prefix,
-         * which is always 0.
+         * Returns an encoding for values that can be read without knowing their size. Each non-null value still has a
+         * size prefix, which is always 0.
          */
         static <T> Sized<T> fixed(BiConsumer<BinaryValueWriter, T> writer, Function<BinaryValueReader, T> reader) {
             return new Sized<>(

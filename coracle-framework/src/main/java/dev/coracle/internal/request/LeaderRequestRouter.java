@@ -37,7 +37,7 @@ public abstract class LeaderRequestRouter {
     /** Returns the failure for a request that is submitted before startup or after shutdown. */
     public abstract Failure notRunning();
 
-    /** Returns whether the given member is the known leader and is not the local member. */
+    /** Returns whether the given ID is that of the known leader, and that leader is a remote member. */
     public abstract boolean knowsLeader(long expected);
 
     /**
@@ -63,8 +63,8 @@ public abstract class LeaderRequestRouter {
     /** Schedules a retry after a delay. The retry happens earlier if the leader changes. */
     final void park(RetryingRequest<?> attempt, long delayNanos) {
         parked.add(attempt);
-        // Add the request to "parked" before marking it as parked. In the opposite order, a timer from an earlier retry
-        // could wake the request in between, and the request would then stay in "parked" forever.
+        // Add the request to the retry queue before marking it as waiting. In the opposite order, a timer from an
+        // earlier retry could wake the request in between, and the request would then stay in the queue forever.
         attempt.markParked();
         schedule(attempt::wake, delayNanos);
         if (hasStopped()) {

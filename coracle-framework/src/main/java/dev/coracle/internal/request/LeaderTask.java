@@ -36,17 +36,17 @@ public interface LeaderTask<T extends @Nullable Object> {
     }
 
     /**
-     * Returns whether the retry rules for queries apply to this task. These rules stop the retries if the task may have
-     * hung or crashed a leader. They are meant for tasks that run application code only on the leader, which could
-     * otherwise bring down one leader after another.
+     * Returns whether retries of this task stop once it may have hung or crashed a leader, as they do for queries. This
+     * is meant for tasks that run application code only on the leader. Such a task could otherwise bring down one
+     * leader after another.
      */
     default boolean isRepeatedAsQuery() {
         return false;
     }
 
     /**
-     * Returns whether the given status shows that the member's state machine is still running this task as a slow
-     * query.
+     * Returns whether the given member status reports this task as a slow query that the state machine is still
+     * running.
      */
     default boolean isSlowAt(MemberList member) {
         return false;

@@ -163,7 +163,8 @@ public final class LeaderTaskCodec {
     }
 
     /** Reads a nullable result that was written by {@link #writeResult}. */
-    @SuppressWarnings("NullAway") // Returns null only if the state machine did, so R is nullable.
+    // Returning null is safe: it happens only if the state machine returned null, in which case R is nullable.
+    @SuppressWarnings("NullAway")
     public static <R extends @Nullable Object> R readResult(
             ByteReader in, Codec<R> results, @Nullable CodecSchema written) throws MalformedException {
         return in.bool("present") ? LenientResultDecoder.decode(results, in.rest(), written) : null;

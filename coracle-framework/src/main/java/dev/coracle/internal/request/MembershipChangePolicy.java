@@ -60,8 +60,8 @@ public interface MembershipChangePolicy {
     }
 
     /**
-     * Returns whether voters have duties outside this group, such as hosting replicas. If so, a voter must be demoted,
-     * and must {@linkplain #awaitRelease hand over} those duties, before it is removed.
+     * Returns whether this group's voters have other duties, such as hosting the replicas of other groups. If so, a
+     * voter must be demoted, and must {@linkplain #awaitRelease hand over} those duties, before it is removed.
      */
     default boolean releasesVoters() {
         return false;
@@ -108,8 +108,8 @@ public interface MembershipChangePolicy {
     }
 
     /**
-     * Checks whether a joining node stores no log entries until its join request has completed. The leader must not
-     * wait for such a node to catch up, because that wait would never end.
+     * Checks whether a joining node starts to store log entries only after its join request has completed. The leader
+     * must not wait for such a node to catch up, because that wait would never end.
      */
     default CompletableFuture<Boolean> storesOnlyAfterJoining(LeaderTaskContext local, long joiner) {
         return CompletableFuture.completedFuture(false);

@@ -94,7 +94,7 @@ public final class RelayedRequest<T extends @Nullable Object> {
             send(order.get(0));
         } else {
             // Send the request to the first address whose probe completes, even with a failure. If the probe failed
-            // quickly, the request will too, and the next address is then tried.
+            // quickly, the request will fail quickly too, and the next address is then tried.
             var unused = StaggeredFailoverCaller.first(
                             worker,
                             order,

@@ -19,7 +19,7 @@ public final class RequestDeadlineWatchdog {
      */
     private static final long LONG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** A request that runs application code. */
+    /** A request whose deadline is watched while it runs application code. */
     public interface Request {
         long deadlineNanos();
 

@@ -42,8 +42,8 @@ public record RequestTraceFactory(@Nullable RequestObserver observer, String gro
 
         /**
          * Ends the trace. If no leader has been recorded for the request, the trace reports the leader that
-         * {@code origin} currently knows. This is the case for local reads, and for commands that were waiting for an
-         * election.
+         * {@code origin} currently knows. No leader is recorded for local reads, or for commands that were waiting for
+         * an election.
          */
         void end(String outcome, RequestEntryPoint origin) {
             Member known = hasLeader ? null : origin.leader(RawNode.NONE);

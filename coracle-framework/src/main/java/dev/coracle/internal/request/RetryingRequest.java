@@ -33,9 +33,9 @@ public final class RetryingRequest<T extends @Nullable Object>
     private static final int MARGIN_DIVISOR = 20;
 
     /**
-     * The maximum number of retries in one special case: an attempt of a command has an unknown outcome, and the leader
-     * then refuses the next attempts before logging them. Only an attempt that reaches the log can reveal whether the
-     * first one was applied. The retries take about two seconds in total.
+     * How many times a command is retried despite refusals, if an earlier attempt has an unknown outcome. A refusal
+     * before the command reaches the log does not reveal whether that earlier attempt was applied. The retries take
+     * about two seconds in total.
      */
     private static final int MAX_REFUSALS = 10;
 
@@ -43,7 +43,10 @@ public final class RetryingRequest<T extends @Nullable Object>
     private static final Failure SEND_FAILED = ReplyCallbackFactory.failure(
             Failure.Kind.UNKNOWN, "an error in this process interrupted the sending of the request");
 
-    /** A fragment of the error message with which every release rejects a request that has unknown fields. */
+    /**
+     * The text that identifies the error "this request has unknown fields". It is part of that error's message in every
+     * release.
+     */
     private static final String UNKNOWN_FIELDS = " components, and this version knows ";
 
     private final LeaderRequestRouter route;
@@ -77,8 +80,8 @@ public final class RetryingRequest<T extends @Nullable Object>
 
     /**
      * The failure of the most recent attempt that had an unknown outcome, or null if there was none. That attempt may
-     * have been applied. A later refusal then proves nothing, unless the retry was committed and then refused when it
-     * was applied.
+     * have been applied even if a retry is refused. Only a retry that is committed and then refused when applied rules
+     * this out.
      */
     private @Nullable Failure lastUnknown;
 

@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class GroupLeaderHostLocator implements LeaderLocator {
     /**
-     * How long this process forbids replicas to forward its requests, once one of the group's hosts has become
-     * unreachable. A replica may still regard that host as the leader, and a request forwarded to it would have an
-     * unknown outcome. The ban is temporary, because the host may be a working leader that only this process cannot
+     * How long this process disables the forwarding of its requests by replicas after one of the group's hosts has
+     * become unreachable. A replica may still regard that host as the leader, and a request forwarded to it would have
+     * an unknown outcome. The ban is temporary, because the host may be a working leader that only this process cannot
      * reach.
      */
     private static final long RELAY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(2500);
@@ -64,8 +64,8 @@ public abstract class GroupLeaderHostLocator implements LeaderLocator {
     private volatile Vouched vouched = new Vouched(0, 0);
 
     /**
-     * The future for a host's first response that requests most recently waited on. It is remembered so that the
-     * callback that retries them is added to that future only once.
+     * The future of a host's first response, for the host that requests most recently had to wait for. It is remembered
+     * so that the callback that retries the waiting requests is registered only once.
      */
     private volatile @Nullable Object awaited;
 

@@ -22,14 +22,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class InFlightCall extends PendingCalls.Call {
     /**
-     * How long a member's report of a slow query is considered current. An identical query that is sent within this
-     * time is treated as slow too, because the member may still be running the first one.
+     * How long a member's report that it is running a slow query stays valid. An identical query that is sent within
+     * this time is treated as slow too, because the member may still be running the first one.
      */
     private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /**
-     * Identifies a member that failed without responding to a query. A leader is identified by its ID, and a follower
-     * that relayed the query by its address.
+     * Identifies a member that a query may have crashed, because the member failed without responding. A leader is
+     * identified by its ID, and a follower that relayed the query by its address.
      */
     record Suspect(long leader, String relay) {
         static Suspect leader(long leader) {

@@ -21,8 +21,8 @@ public final class MonitoredPeer {
     public static final long TICK_NANOS = StaggeredFailoverCaller.STEP_NANOS;
 
     /**
-     * The number of ticks without a response after which the peer is pinged. After twice as many ticks it is marked as
-     * down.
+     * The number of monitoring intervals (ticks) without a response after which the peer is pinged. After twice as many
+     * ticks it is marked as down.
      */
     static final int PING_TICKS = 2;
 
@@ -33,9 +33,8 @@ public final class MonitoredPeer {
     public static final int REFRESH_TICKS = 50;
 
     /**
-     * The time without a timer tick after which monitoring is assumed to have died, and is restarted by the next
-     * request. Monitoring can die because each tick schedules the next one, which can fail with an
-     * {@code OutOfMemoryError}.
+     * If the monitoring timer has not run for this long, it is assumed to have died, and the next request restarts it.
+     * The timer can die because each run schedules the next, which can fail with an {@code OutOfMemoryError}.
      */
     private static final long UNWATCHED_NANOS = 10 * TICK_NANOS;
 
@@ -172,9 +171,9 @@ public final class MonitoredPeer {
     }
 
     void onError(Throwable error) {
-        // An OVERLOADED error normally comes from the peer, and so proves that the peer is alive. It proves nothing
-        // while calls are overdue. Those calls may have used up the local limit on pending calls, and then this process
-        // raises the error itself.
+        // An OVERLOADED error normally comes from the peer, and so proves that the peer is alive. While calls are
+        // overdue, however, this process may have raised the error itself, because those calls may have used up its
+        // limit on pending calls.
         if (!hasOverdueTries && RpcClientUtils.is(CallException.Kind.OVERLOADED, error)) {
             markAlive();
         }

@@ -31,8 +31,8 @@ public final class RemoteRequestRouter extends LeaderRequestRouter {
     final Limit limit;
 
     /**
-     * For each pending query, the first member that received the query and then failed without responding. The query
-     * may have crashed that member.
+     * For each pending query, the first member that may have crashed because of it: a member that received the query
+     * and then failed without responding.
      */
     final Map<RetryingRequest<?>, InFlightCall.Suspect> lostAt = Collections.synchronizedMap(new WeakHashMap<>());
 

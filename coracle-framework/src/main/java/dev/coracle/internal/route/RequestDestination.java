@@ -28,7 +28,9 @@ public interface RequestDestination {
     /** Returns whether the {@code LeaderLocator} has learned of a different leader since it chose this destination. */
     boolean isReplaced();
 
-    /** Returns whether this destination names itself as the leader in the member list that it has sent. */
+    /**
+     * Returns whether this destination claims to be the leader in the given response to a request for the member list.
+     */
     boolean leads(MemberList reply);
 
     /** Called by the timer on every tick while the response to an attempt is overdue. */

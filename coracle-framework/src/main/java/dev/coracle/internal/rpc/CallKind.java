@@ -34,7 +34,7 @@ public enum CallKind {
     /** Transfers leadership. */
     TRANSFER(9, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Adds or removes members in the same way as the ChangeConfig call of the raftify library. */
+    /** Adds or removes members in the same way as the ChangeConfig call of raftify, a Rust Raft library. */
     CHANGE_MEMBERS(10, Role.MEMBER, Purpose.MEMBER_CHANGE),
 
     /** Opens a client session and returns its ID. */
@@ -56,8 +56,8 @@ public enum CallKind {
     IDENTIFY_JOINER(15, Role.MEMBER, Purpose.OPERATION),
 
     /**
-     * Changes roles or removes members in one configuration change. Not supported by versions that lack
-     * {@code MemberChanges}.
+     * Changes roles or removes members in one configuration change. Not supported by releases that predate the
+     * {@code MemberChanges} API.
      */
     CHANGE_ROLES(16, Role.ADMINISTRATOR, Purpose.MEMBER_CHANGE),
 
@@ -124,7 +124,7 @@ public enum CallKind {
 
     /**
      * Balances the groups' leaders across the hosts, and returns the number of leaders moved. If a flag in the request
-     * is set, only groups that the receiver leads and that have a fixed number of replicas are considered.
+     * is set, the receiver considers only the groups that it leads, and skips those that run on every host.
      */
     BALANCE_LEADERS(72, Role.ADMINISTRATOR, Purpose.OPERATION),
 

@@ -17,7 +17,7 @@ import java.util.function.ObjLongConsumer;
 public final class HungSnapshotCaptureDetector {
     private static final long MAX_PATIENCE_NANOS = Duration.ofSeconds(10).toNanos();
 
-    /** The number of polling intervals into which the waiting time is divided. */
+    /** The number of intervals into which the hang timeout is divided. The members are polled after each interval. */
     private static final int PAUSES = 20;
 
     /** The maximum timeout of one call, which limits the delay caused by an unresponsive member. */

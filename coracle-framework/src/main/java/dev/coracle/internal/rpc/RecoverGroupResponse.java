@@ -10,8 +10,8 @@ import dev.coracle.raft.EntryId;
 import java.util.Optional;
 
 /**
- * The response to a {@link CallKind#RECOVER_GROUP} request, which recovers a group from one surviving replica. Hosts
- * that run the older release 4d560711 send only {@code plan}.
+ * The response to a {@link CallKind#RECOVER_GROUP} request, which recovers a group from one surviving replica. Older
+ * hosts (built from commit 4d560711) send only {@code plan}.
  *
  * @param lastTerm the term of the surviving replica's last entry
  * @param source the ID that the group's events carry to identify their origin, or 0 if the group has none

@@ -139,9 +139,9 @@ public final class RpcClientUtils {
 
     private static int rank(Throwable error) {
         if (!(cause(error) instanceof CallException call)) {
-            // An IllegalArgumentException only says that the address is invalid, so it ranks lowest. Any other
-            // exception that is not a CallException means that a member has responded, which is more useful for
-            // diagnosis.
+            // An IllegalArgumentException only says that the address is invalid, so it is the least informative error.
+            // Any other exception that is not a CallException means that a member has responded, which is more useful
+            // for diagnosis.
             return cause(error) instanceof IllegalArgumentException ? 0 : 5;
         }
         if (isLinkageFailure(call)) {
@@ -152,8 +152,8 @@ public final class RpcClientUtils {
             case REFUSED, OVERLOADED -> call.isOtherCluster() ? 3 : 4;
             case UNKNOWN_METHOD -> 3;
             case DEADLINE -> 1;
-            // Rank a broken connection above a member that is simply down, because a broken connection may reveal that
-            // only one side uses TLS.
+            // Treat a broken connection as more informative than a member that is simply down, because a broken
+            // connection may reveal that only one side uses TLS.
             case UNREACHABLE -> DOWN.matcher(text(call)).find() ? 0 : 2;
         };
     }

@@ -9,11 +9,11 @@ import dev.coracle.internal.bytes.ByteWriter;
  * A version, which describes either the formats that a member can read, or the formats that a command requires every
  * member to read.
  *
- * <p>An old Coracle release, 86047c16, has no separate flag for disk-based state machines. It encodes "level 3, on
- * disk" as level 4, and would take every higher level to mean "on disk" too. Level 4 is therefore skipped, and this
- * class has two encodings. A member reports its own version in an encoding that begins with fields that the old release
- * can read. The cluster's minimum version uses an encoding that the old release cannot read from level 5 on. This is
- * safe because such a minimum is set only after the old release has left the cluster.
+ * <p>The old Coracle release built from commit 86047c16 has no separate flag for disk-based state machines. It encodes
+ * "level 3, on disk" as level 4, and would take every higher level to mean "on disk" too. Level 4 is therefore skipped,
+ * and this class has two encodings. A member reports its own version in an encoding that begins with fields that the
+ * old release can read. The cluster's minimum version uses an encoding that the old release cannot read from level 5
+ * on. This is safe because such a minimum is set only after the old release has left the cluster.
  *
  * @param level Coracle's format version, which increases with each release that adds a format, and is never 4
  * @param onDisk whether the state machine is disk-based, and can therefore read checkpoints
@@ -23,12 +23,12 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     public static final CompatibilityVersion NONE = new CompatibilityVersion(0, 0);
 
     /**
-     * The first format level (data format version), used by release 7b47f5f. Members at this level do not support
-     * status requests.
+     * The first format level (data format version), used by the release built from commit 7b47f5f. Members at this
+     * level do not support status requests.
      */
     public static final int FIRST_LEVEL = 1;
 
-    /** The second format level (data format version), used by release 50d68251. */
+    /** The second format level (data format version), used by the release built from commit 50d68251. */
     public static final int SECOND_LEVEL = 2;
 
     /**
@@ -47,8 +47,8 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     public static final int LEVEL = 9;
 
     /**
-     * The number that stands for format version 3 with a disk-based state machine, in older encodings that have no
-     * separate flag for such state machines.
+     * The special version number with which older encodings express "format version 3, with a disk-based state
+     * machine". Those encodings have no separate flag for such state machines.
      */
     public static final int STATED_ON_DISK = 4;
 
@@ -69,22 +69,22 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
 
     /**
      * The minimum version at which each command's events, messages and timers are sorted before their checksum is
-     * computed. Entities also need this version to store values together with their schema IDs.
+     * computed. The entities module also needs this version to store each value together with its schema ID.
      */
     public static final CompatibilityVersion NORMALIZED_EFFECTS = new CompatibilityVersion(9, false, 0);
 
     /**
-     * Returns the minimum version that a cluster of hosts, and each of its groups, requires from the start of its log.
-     * The value is stored in snapshots, so it must never change.
+     * Returns the initial minimum version of a cluster of multi-group hosts, and of each of its groups. The value is
+     * stored in snapshots, so it must never change.
      */
     public static CompatibilityVersion ofHosts(boolean onDisk) {
         return new CompatibilityVersion(FLAGGED_LEVEL, onDisk, 0);
     }
 
     /**
-     * Creates a version from a level number in the older encoding, which has no {@code onDisk} flag. The number 4 means
-     * format level 3 with a disk-based state machine. Any other number is the level itself, with a state machine on the
-     * heap.
+     * Creates a version from the older encoding, which has a single number instead of a data format version and an
+     * {@code onDisk} flag. The number 4 means format version 3 with a disk-based state machine. Any other number is the
+     * format version itself, with a state machine on the heap.
      */
     public CompatibilityVersion(int number, int application) {
         this(number == STATED_ON_DISK ? STATED_LEVEL : number, number == STATED_ON_DISK, application);
@@ -130,26 +130,26 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     }
 
     /**
-     * Returns whether {@link #write} encodes {@code onDisk} as a separate byte, which it does from format level 5 on.
-     * The old Coracle release 86047c16 cannot read that encoding.
+     * Returns whether {@link #write} encodes {@code onDisk} as a separate byte, which it does from data format version
+     * 5 on. The old release built from commit 86047c16 cannot read that encoding.
      */
     public boolean isFlagged() {
         return level >= FLAGGED_LEVEL;
     }
 
     /**
-     * Returns the number that {@link #write} stores for the format level. This is normally the level itself. Below
-     * level 5 the encoding has no separate {@code onDisk} flag, so a disk-based state machine is stored as the number
-     * 4.
+     * Returns the number that {@link #write} stores for the data format version (the level). This is normally the level
+     * itself. Below level 5 the encoding has no separate {@code onDisk} flag, so a disk-based state machine is stored
+     * as the number 4.
      */
     public int number() {
         return onDisk && !isFlagged() ? STATED_ON_DISK : level;
     }
 
     /**
-     * Returns the format level as the old Coracle release 86047c16 encodes it. That release knows only levels 1 to 3,
-     * and uses 4 to mean a disk-based state machine. The result is therefore 4 if {@code onDisk} is true, and otherwise
-     * the level capped at 3.
+     * Returns the data format version (the level) in the encoding of the old release built from commit 86047c16. That
+     * release knows only levels 1 to 3, and uses 4 to mean a disk-based state machine. The result is therefore 4 if
+     * {@code onDisk} is true, and otherwise the level capped at 3.
      */
     public int statedNumber() {
         return onDisk ? STATED_ON_DISK : Math.min(level, STATED_LEVEL);
@@ -174,17 +174,17 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     }
 
     /**
-     * Writes the first part of a member's version report, in the older encoding that release 86047c16 can read.
-     * {@link #writeLevel} writes the second part.
+     * Writes the first part of a member's version report, in an encoding that even the old release built from commit
+     * 86047c16 can read. {@link #writeLevel} writes the second part.
      */
     public ByteWriter writeStated(ByteWriter out) {
         return out.int32(statedNumber()).int32(application);
     }
 
     /**
-     * Writes the actual format level and the {@code onDisk} flag, which {@link #writeStated} cannot fully express.
-     * These bytes must come after all fields that the old Coracle release 86047c16 reads, so that it ignores them as
-     * trailing data.
+     * Writes the actual data format version and the {@code onDisk} flag, which {@link #writeStated} cannot fully
+     * express. The old release built from commit 86047c16 does not know these fields. They must therefore follow all
+     * fields that it reads, so that it ignores them as trailing data.
      */
     public ByteWriter writeLevel(ByteWriter out) {
         return out.int32(level).int8(onDisk ? 1 : 0);

@@ -37,13 +37,13 @@ public record GroupTypeSettings<C, R extends @Nullable Object, S extends StateMa
     public record Parts<C, S>(S machine, Object service, Consumer<C> check) {}
 
     /**
-     * Returns a copy of these settings with the {@code addsNoEffects} predicate taken from {@code declared}, the host's
-     * own declaration of this group type.
+     * Returns a copy of these settings with the {@code addsNoEffects} predicate of {@code declared}, the host's own
+     * declaration of this group type. That predicate identifies the commands that add no events, messages or timers.
      *
      * <p>The copy is for a client that runs inside a host. Such a client must use the host's predicate, because the
      * leader may accept its commands without checking them again.
      */
-    @SuppressWarnings("unchecked") // Assumes that group types with the same name have the same command class.
+    @SuppressWarnings("unchecked") // The cast assumes that group types with the same name have the same command class.
     public GroupTypeSettings<C, R, S> withAddsNoEffectsOf(GroupTypeSettings<?, ?, ?> declared) {
         MemberConfiguration<C, R, S> copy = template.copy();
         copy.addsNoEffects = (Predicate<? super C>) declared.template.addsNoEffects;

@@ -12,10 +12,10 @@ import java.util.SplittableRandom;
 /** The memory budgets that a host's groups share, and the offsets at which the groups tick. Thread-safe. */
 public final class HostResourceBudgets {
     /**
-     * The number of different offsets within a tick interval at which a host's groups tick. The number is small because
-     * groups with the same offset are processed together and have their messages batched. It is greater than one
-     * because two hosts that happened to tick at the same moment would otherwise cause split votes in many groups at
-     * once.
+     * The number of phases over which a host staggers its groups' Raft ticks. Each phase is an offset within the tick
+     * interval. The number is small because groups with the same offset are processed together and have their messages
+     * batched. It is greater than one because two hosts that happened to tick at the same moment would otherwise cause
+     * split votes in many groups at once.
      */
     private static final int PHASES = 2;
 

@@ -200,8 +200,8 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
 
     /**
      * The ID of an unrelated cluster to ignore, or 0 for none. Normally, this member refuses to bootstrap or run its
-     * own cluster if another cluster tries to reach one of its members at this address. Connections from the ignored
-     * cluster are exempt from that check.
+     * own cluster if another cluster contacts it, expecting to find a member at this address. Connections from the
+     * ignored cluster are exempt from that check.
      */
     public long ignoreCluster;
 
@@ -509,9 +509,9 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     }
 
     /**
-     * Returns the text that tells an operator how to set {@code acceptCodecShape} to accept the given schema ID. For an
-     * entity type, the suggested value also includes the IDs that are already accepted, because the schemas of its
-     * stored data and of its events have separate IDs.
+     * Returns the text that tells an operator how to set {@code acceptCodecShape} to accept the given schema ID. An
+     * entity type has separate schema IDs for its stored data and its events, so its suggested value also repeats the
+     * IDs that are already accepted.
      */
     public String acceptCodecShapeAdvice(String id) {
         boolean keepsOthers = acceptCodecShape != null && machine instanceof SchemaRecordingStateMachine;

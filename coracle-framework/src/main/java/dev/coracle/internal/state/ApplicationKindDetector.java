@@ -14,13 +14,14 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class ApplicationKindDetector {
     /**
-     * The first bytes of a key-value store's snapshot, as written by the old versions that this class must recognize.
+     * The bytes with which a key-value store's snapshot starts, in the old releases that did not record the kind of
+     * application.
      */
     private static final byte[] STORE_SNAPSHOT = {'C', 'S', 'T', 'O'};
 
     /**
-     * The first bytes of the command with which a key-value store records its cluster's ID, as written by the old
-     * versions that this class must recognize.
+     * The bytes with which the key-value store's command for recording its cluster ID starts, in the old releases that
+     * did not record the kind of application.
      */
     private static final byte[] STORE_COMMAND = {8, 7};
 
@@ -35,7 +36,10 @@ public final class ApplicationKindDetector {
 
     private final CompletableFuture<Evidence> found = new CompletableFuture<>();
 
-    /** Returns a future that completes on the state machine's thread once the kind has been detected. */
+    /**
+     * Returns a future that completes on the state machine's thread once it is known whether the key-value store or
+     * another application wrote the data.
+     */
     public CompletableFuture<Evidence> found() {
         return found;
     }

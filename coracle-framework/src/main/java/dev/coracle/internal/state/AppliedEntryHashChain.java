@@ -103,12 +103,12 @@ public final class AppliedEntryHashChain {
      */
     private volatile @Nullable Point successor;
 
-    /** Returns the index at which hashing started. */
+    /** Returns the log index at which the rolling hash of the applied entries starts. */
     long origin() {
         return first.origin;
     }
 
-    /** Returns the last index that was hashed. */
+    /** Returns the index of the last log entry that the rolling hash covers. */
     long index() {
         return index.get();
     }
@@ -178,8 +178,9 @@ public final class AppliedEntryHashChain {
     }
 
     /**
-     * Saves the current hash as the hash at {@code target}, the log index that was passed to {@code watch}. Called just
-     * before an entry beyond {@code target} is hashed. Saves nothing if the hash has already moved past {@code target}.
+     * Saves the current rolling hash for the log index {@code target}, as an earlier call of {@code watch} has
+     * requested. Called just before a later entry is hashed. Saves nothing if the hash already includes entries after
+     * {@code target}.
      */
     private void saveWatched(long target) {
         if (index() <= target) {

@@ -44,7 +44,10 @@ public final class ClientSessionTable {
      */
     public static final int OVERHEAD_BYTES = 64;
 
-    /** The estimated heap usage of each session in addition to the bytes that are counted toward {@link #MAX_BYTES}. */
+    /**
+     * The estimated heap usage per session that does not count toward the session table's size limit,
+     * {@link #MAX_BYTES}.
+     */
     private static final int UNCOUNTED_BYTES = 192;
 
     private static final int VERSION = 1;
@@ -193,7 +196,7 @@ public final class ClientSessionTable {
     }
 
     /**
-     * Returns the least recently used sessions that together use at least {@code heapBytes} of heap, by estimate.
+     * Returns the least recently used sessions, as many as are needed to free an estimated {@code heapBytes} of heap.
      * Returns all sessions if together they use less.
      */
     public List<SessionId> oldest(long heapBytes) {

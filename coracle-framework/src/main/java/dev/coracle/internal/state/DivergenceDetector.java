@@ -32,14 +32,14 @@ import org.jspecify.annotations.Nullable;
 public final class DivergenceDetector implements HeartbeatNotes {
 
     /**
-     * A follower whose hash of the applied entries differs from the leader's stops after this many heartbeats, even if
-     * it has not learned which hash the majority has.
+     * The number of heartbeats after which a follower stops if its hash of the applied entries still differs from the
+     * leader's. It then stops even without knowing which of the two hashes the majority has.
      */
     static final int MAX_MISMATCH_HEARTBEATS = 10;
 
     /**
-     * In {@linkplain #sparse sparse} mode, the number of heartbeats after which the leader resends its hash of the
-     * applied entries to a follower that has already confirmed that hash.
+     * The interval, in heartbeats, at which the leader resends its hash of the applied entries after a follower has
+     * confirmed it. Used only in {@linkplain #sparse sparse} mode, in which the other heartbeats omit the hash.
      */
     static final int SPARSE_HEARTBEATS = 5;
 
@@ -55,7 +55,10 @@ public final class DivergenceDetector implements HeartbeatNotes {
      */
     private record Mismatch(long leader, Point own, Point leaderPoint, int heartbeats) {}
 
-    /** A leader's hash of the applied log entries, up to an index that this member has not applied yet. */
+    /**
+     * A hash of the applied log entries that the leader has sent. It cannot be compared yet, because this member has
+     * not applied all of those entries.
+     */
     private record Claim(long leader, Point point) {}
 
     private final AppliedEntryHashChain chain;
@@ -194,8 +197,7 @@ public final class DivergenceDetector implements HeartbeatNotes {
             mismatch = null;
         }
         // Keep the leader's hash of the applied entries until this member has reached the same index, even if newer
-        // hashes arrive. Otherwise a lagging follower would never reach the index of the hash that it holds, and would
-        // compare none.
+        // hashes arrive. If each new hash replaced the last, a lagging follower would never get to compare any of them.
         Claim pending = pendingClaim;
         if (pending != null && chain.index() >= pending.point.index()) {
             pendingClaim = null;
@@ -238,7 +240,7 @@ public final class DivergenceDetector implements HeartbeatNotes {
     private void stopIfDiverged(long leader, long confirmed) {
         Mismatch found = mismatch;
         if (found == null || found.leader != leader) {
-            return; // There is no hash mismatch with the current leader.
+            return; // No mismatch with the current leader's hash of the applied entries is known.
         }
         boolean outvoted = confirmed >= found.leaderPoint.index();
         if (outvoted || found.heartbeats > MAX_MISMATCH_HEARTBEATS) {

@@ -90,8 +90,8 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
     }
 
     /**
-     * A session index that no real session has. A log entry that closes this session is a marker: it tells the members
-     * to compare their states at that entry's log index.
+     * The index of a nonexistent client session. A log entry that closes this session serves as a marker, which tells
+     * the members to compare their states at that entry's log index.
      */
     public static final long MARK_SESSION = 0;
 
@@ -189,8 +189,8 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
     }
 
     /**
-     * Sets the listener that is called for each log entry that marks an index at which the members' states are to be
-     * compared. Must be called before the state machine's thread starts.
+     * Sets the listener for marker entries, which tell the members to compare their states at the entry's log index.
+     * Must be called before the state machine's thread starts.
      */
     public void onMark(MarkListener listener) {
         marks = listener;

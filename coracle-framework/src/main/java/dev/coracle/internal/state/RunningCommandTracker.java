@@ -28,15 +28,15 @@ public final class RunningCommandTracker {
     private volatile boolean deciding;
 
     /**
-     * A thread-local variable that tells which group's command each thread ran last, by holding that group's tracker.
-     * Null unless several groups share the threads that apply commands.
+     * For each thread, the tracker of the group whose command the thread ran last. Null unless several groups share the
+     * threads that apply commands.
      */
     private @Nullable ThreadLocal<RunningCommandTracker> lastUsed;
 
     /**
-     * Supplies a thread-local variable that this tracker sets to itself whenever one of its group's commands starts.
-     * When several groups share threads, the variable shows which group a thread is working for. Must be called before
-     * the node starts.
+     * Registers a thread-local variable, in which this tracker stores itself whenever one of its group's commands
+     * starts. When several groups share threads, the variable shows which group a thread is working for. Must be called
+     * before the node starts.
      */
     public void noteIn(ThreadLocal<RunningCommandTracker> shared) {
         lastUsed = shared;
@@ -58,8 +58,8 @@ public final class RunningCommandTracker {
     }
 
     /**
-     * Returns whether the state machine's thread is running code through {@link #asApply}. The leader does so to
-     * execute commands that are not in the log.
+     * Returns whether the state machine's thread is running code through {@link #asApply}, which the leader uses for
+     * requests that are not in the log.
      */
     boolean isDeciding() {
         return deciding;

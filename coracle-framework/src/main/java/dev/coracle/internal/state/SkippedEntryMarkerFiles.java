@@ -26,9 +26,9 @@ public record SkippedEntryMarkerFiles(Disk disk, Path directory) {
     }
 
     /**
-     * Creates and deletes {@code skip.*} files at startup, so that they match the {@code configured} entries. A file
-     * that names another cluster ID was written before a recovery changed the ID. Such a file is kept if its entry is
-     * committed.
+     * Creates and deletes {@code skip.*} files at startup, so that there is one for each log entry that the settings
+     * ask to skip. A file that names another cluster ID was written before a recovery changed the ID. Such a file is
+     * kept if its entry is committed.
      *
      * @param commit the log's commit index
      */

@@ -16,8 +16,8 @@ public final class SnapshotCaptureLock {
     private final AtomicBoolean held = new AtomicBoolean();
 
     /**
-     * Whether the application's code that captures the state for a snapshot is currently running. Other members ask for
-     * this flag. If the code hangs on this member, they can then avoid running it and hanging too.
+     * Whether the application is currently capturing its state for a snapshot. Other members query this flag, so that
+     * they can avoid running the same code if it hangs here.
      */
     private volatile boolean pinning;
 

@@ -25,8 +25,8 @@ public interface StateMachineSnapshotter {
     }
 
     /**
-     * Signals that the state captured for a snapshot cannot be written. Coracle itself raises this exception; it does
-     * not mean that the state machine has thrown one.
+     * Signals that Coracle cannot write the state that was captured for a snapshot. This exception does not mean that
+     * the application's state machine has failed.
      */
     final class UnavailableException extends IOException {
         private static final long serialVersionUID = 1L;

@@ -53,8 +53,8 @@ public final class ClusterProblemReporter {
 
     /**
      * Adds a problem to the list if the hosts' root group has no leader, although some hosted groups still serve
-     * requests. Returns whether the problem was added. Only voters are asked whether there is a leader, because a
-     * learner keeps naming the last leader after that leader is gone.
+     * requests. Returns whether the problem was added. Only the voters' reports are considered, because a learner keeps
+     * reporting a leader that is gone.
      */
     private boolean maybeReportOutageOfHosts() {
         int groups = reports.stream()

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /** Tracks the progress and failures of the snapshots that a member receives. Thread-safe. */
 public final class IncomingSnapshotProgress {
     /**
-     * The number of initial attempts to receive a snapshot in which every received byte counts as progress. A later
-     * attempt counts as progress only once it has received more bytes than any earlier attempt.
+     * During this many attempts to receive a snapshot, every received byte counts as progress. A later attempt counts
+     * as progress only once it has received more bytes than any earlier attempt.
      */
     private static final int COUNTED_ATTEMPTS = 3;
 

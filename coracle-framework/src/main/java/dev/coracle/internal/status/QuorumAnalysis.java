@@ -84,8 +84,8 @@ final class QuorumAnalysis {
         if (!voters.contains(id) || !mayStore(id)) {
             return null;
         }
-        // If the member to restart has a hung state machine, count the other hung replicas toward the majority too.
-        // They still store log entries, and a restart is the only way to repair any of them.
+        // If the member that is to be restarted has a hung state machine, count the other hung replicas toward the
+        // majority. They still store log entries, and a restart is the only way to repair any of them.
         boolean enough = hangs(id)
                 ? count(voter -> voter != id && (keepsUp(voter) || (mayStore(voter) && hangs(voter)))) >= majority
                 : count(voter -> voter != id && keepsUp(voter)) >= majority;

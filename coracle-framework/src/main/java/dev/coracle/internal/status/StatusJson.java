@@ -6,7 +6,7 @@ import dev.coracle.raft.Status;
 import java.util.List;
 import java.util.StringJoiner;
 
-/** Formats a status as the JSON of raftify's {@code DebugNode} reply. */
+/** Formats a member's status as JSON, as the Rust library raftify does in its {@code DebugNode} response. */
 public final class StatusJson {
     private StatusJson() {}
 
@@ -43,7 +43,7 @@ public final class StatusJson {
                 + "\",\"state\":\"" + peer.state() + "\"}";
     }
 
-    /** Formats a configuration as raftify does. */
+    /** Formats a Raft configuration as the Rust library raftify does. */
     public static String configuration(ConfState configuration) {
         return "{\"voters\":" + ids(configuration.voters())
                 + ",\"learners\":" + ids(configuration.learners())

@@ -37,9 +37,9 @@ public final class WarningClassifier {
     }
 
     /**
-     * Rewords a replica's warning for inclusion in its host's status. Status pages search warnings for the words of
-     * {@code Phrase.HANGS}. This method replaces those words, so that one hanging replica is not reported as a hanging
-     * host.
+     * Rewords a replica's warning for inclusion in its host's status. Status pages detect a hang by searching warnings
+     * for the text {@code Phrase.HANGS}. This method replaces that text, so that one hanging replica is not reported as
+     * a hanging host.
      */
     public static String ofReplica(String text) {
         return text.replace(Phrase.HANGS.words(), Phrase.REPLICA_HANGS.words());

@@ -47,7 +47,10 @@ public record CertificateRoles(List<String> names, String objection) {
         this(names, "");
     }
 
-    /** Returns a function that reads a caller's roles from its connection, for a port with the given credentials. */
+    /**
+     * Returns a function that determines a caller's roles from its connection. The argument is the TLS credentials of
+     * the server that accepts the connections.
+     */
     public static Function<Connection, CertificateRoles> reader(@Nullable ServerCredentials credentials) {
         GrpcCredentialsInspector view = GrpcCredentialsInspector.of(credentials);
         return connection -> {

@@ -69,7 +69,8 @@ final class KeyAndCertificateFile {
     KeyAndCertificateFile(Path path, byte[] bytes, String password) {
         this.path = path;
         this.password = password;
-        // PEM is ASCII, so dropping zeros decodes UTF-16 and UTF-32 in both byte orders.
+        // PEM text is ASCII, so dropping all zero bytes is enough to decode a file in UTF-16 or UTF-32, in either byte
+        // order.
         String text = new String(bytes, StandardCharsets.ISO_8859_1).replace("\0", "");
         int end = 0;
         try {

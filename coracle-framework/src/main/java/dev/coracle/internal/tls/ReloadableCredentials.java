@@ -28,8 +28,8 @@ public final class ReloadableCredentials {
     private X509ExtendedKeyManager keys;
 
     /**
-     * The most recently loaded keys. They may not be in use: while their certificate is outside its validity period and
-     * the previous certificate is still valid, the previous keys are used instead.
+     * The most recently loaded keys. They may not be in use: if their certificate is expired or not yet valid, the
+     * previous keys are used for as long as the previous certificate is valid.
      */
     private X509ExtendedKeyManager offeredKeys;
 

@@ -34,9 +34,9 @@ public final class LocalStateDigester {
     private static final int CLOSE_WAIT_SECONDS = 5;
 
     /**
-     * The maximum number of election timeouts for which regular snapshots are postponed while this member waits for the
-     * log entry at which all members compare their states. The wait is limited because the entry may never arrive, or
-     * because committing it may itself require a snapshot.
+     * How long regular snapshots may be postponed for a verification, in election timeouts. They are postponed until
+     * this member applies the entry at which the members compare their states. The wait is limited because that entry
+     * may never arrive, or because committing it may itself require a snapshot.
      */
     private static final int DEFERRAL_ELECTION_TIMEOUTS = 3;
 

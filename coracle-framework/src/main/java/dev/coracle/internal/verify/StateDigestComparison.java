@@ -12,9 +12,9 @@ final class StateDigestComparison {
     private StateDigestComparison() {}
 
     static Verification of(Map<Long, StateDigestResponse> replies) {
-        // Each member reports the log index of the marker entry at which it computed its digest. Compare only the
-        // digests with the lowest index. The indexes can differ if a retry appended the marker twice, and a member
-        // skipped the first copy by installing a snapshot.
+        // Each member reports the log index at which it hashed its state, which is the index of a marker entry. Compare
+        // only the digests with the lowest index. The indexes can differ if a retry appended the marker twice, and a
+        // member skipped the first copy by installing a snapshot.
         long index = replies.values().stream()
                 .filter(reply -> reply.stage() == StateDigestResponse.Stage.DONE)
                 .mapToLong(StateDigestResponse::index)

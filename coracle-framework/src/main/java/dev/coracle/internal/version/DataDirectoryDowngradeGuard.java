@@ -128,7 +128,7 @@ public final class DataDirectoryDowngradeGuard implements NewMemberCompatibility
     private String write(CompatibilityVersion floor) {
         if (directory.member().state() == ClusterIdentityFile.State.NEW) {
             // This member has not finished its first start, so a process with another data directory may still take
-            // over its ID. A minimum version in this directory would not bind that process.
+            // over its ID. A minimum version that is recorded in this directory would not apply to that process.
             return "has not finished its first start";
         }
         try {

@@ -67,8 +67,9 @@ public record RaiseMinimumVersionTask(CompatibilityVersion version, Leader leade
 
     public static RaiseMinimumVersionTask read(ByteReader in, Leader leader) throws MalformedException {
         CompatibilityVersion version = CompatibilityVersion.read(in);
-        // Reject a data format version below STATED_LEVEL, the lowest that a cluster can require. Members with such a
-        // version would meet the requirement, but would stop because they cannot decode the log entry that records it.
+        // Reject a data format version below STATED_LEVEL, the lowest that a cluster can require. A lower requirement
+        // would admit older members, which would then stop because they cannot decode the log entry that records the
+        // requirement.
         ByteReader.require(
                 version.level() >= CompatibilityVersion.STATED_LEVEL,
                 "level",

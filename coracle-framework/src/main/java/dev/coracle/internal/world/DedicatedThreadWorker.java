@@ -83,7 +83,8 @@ final class DedicatedThreadWorker implements World.Worker {
 
     /** Runs the next due task, or waits for one. Returns false if the thread should end. */
     private boolean runOrWait() {
-        // Clear any interrupt that the previous task left behind. It would also make every wait return immediately.
+        // Clear the interrupt flag, which the previous task may have left set. It would make every wait return
+        // immediately.
         Thread.interrupted();
         Runnable due;
         long waitNanos;

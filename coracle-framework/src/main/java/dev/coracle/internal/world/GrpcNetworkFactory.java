@@ -73,7 +73,7 @@ public final class GrpcNetworkFactory implements World.Networks {
                 .maxCalls(host ? HOST_CALLS : maxCalls(binding.admission().clusterKind()))
                 .listener(binding.listener())
                 .callHandler(binding.callHandler());
-        // With few processors, a second thread only adds wake-ups.
+        // With few processors, use only one thread, because a second would add nothing but the cost of waking it.
         int threads = Runtime.getRuntime().availableProcessors() > 2 ? 2 : 1;
         // Use a fixed number of threads, because older clients fall back to thousands of concurrent gRPC calls when
         // they lose their streaming connection.

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 /** Reads the size and usage of the JVM's heap. */
 final class JvmHeapUsageReader {
     /**
-     * The heap region size that is assumed for an unknown garbage collector. It is G1's smallest, and so the worst case
-     * for wasted space.
+     * The heap region size to assume for an unknown garbage collector. This is G1's smallest region size, which is the
+     * worst case for wasted space.
      */
     private static final long SMALL_REGION_BYTES = 1 << 20;
 

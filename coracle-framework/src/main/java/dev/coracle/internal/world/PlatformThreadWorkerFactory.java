@@ -36,8 +36,8 @@ public final class PlatformThreadWorkerFactory implements World.Threads {
     private static final Executor STEPS = new CallbackThreadPool("coracle-step", POOL_THREADS, WATCHER);
 
     /**
-     * The thread pool for the entities' task handlers. It needs no size limit, because callers limit the concurrency of
-     * each task type.
+     * The thread pool that runs the application's task handlers for the entities module. It needs no size limit,
+     * because callers limit the concurrency of each task type.
      */
     private static final Executor TASK_HANDLERS = new ThreadPoolExecutor(
             0,

@@ -41,8 +41,8 @@ public final class ChecksumMismatchResolver {
             "its effects differ from those in the log; give it the application that the other members have, or replace it";
 
     /**
-     * The minimum number of polls between two attempts to transfer the leadership. Attempts are limited because each
-     * one interrupts the processing of the group's commands.
+     * The minimum interval between two attempts to transfer the leadership, counted in polls of the voters (one per
+     * election timeout). Attempts are limited because each one interrupts the processing of the group's commands.
      */
     private static final int POLLS_PER_OFFER = 4;
 
@@ -91,9 +91,9 @@ public final class ChecksumMismatchResolver {
     private final Runnable onAccepted;
 
     /**
-     * Whether most voters have a digest mismatch too: their events, messages or timers differ from the digests in the
-     * log. In that case the leader that wrote the digests is probably at fault, so this member keeps reporting that it
-     * is ready.
+     * Whether most voters, like this member, have computed events, messages or timers that do not match the checksums
+     * in the log. If so, the leader that wrote the checksums is probably at fault, and this member keeps reporting that
+     * it is ready.
      */
     private volatile boolean majorityDiffers;
 

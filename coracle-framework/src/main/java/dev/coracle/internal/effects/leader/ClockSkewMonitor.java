@@ -68,8 +68,8 @@ public final class ClockSkewMonitor {
     private volatile ClockSkewMeasurement vote = new ClockSkewMeasurement(false, 0, List.of());
 
     /**
-     * The leader and this member's wall clock offset at the last successful clock skew check, or null if no check is
-     * valid. A new leader or a jump of the wall clock invalidates the check.
+     * The conditions under which this member's clock last passed the skew check: who the leader was, and the wall
+     * clock's offset. Null if no check is valid. A new leader or a jump of the wall clock invalidates the check.
      */
     private volatile EntryTimestampClock.@Nullable Basis confirmed;
 
@@ -220,8 +220,8 @@ public final class ClockSkewMonitor {
 
     /**
      * Decides the outcome of a round of clock comparisons, if enough voters have responded. Missing responses are
-     * awaited for up to one election timeout. If no majority has agreed with this member's clock before, the wait can
-     * continue until a majority has responded.
+     * awaited for up to one election timeout. If this member's clock has never been confirmed by a majority, the wait
+     * can last longer, until a majority has responded.
      */
     private void count(Round round) {
         ClockSkewPeerSelector.Choice asked = peers.choose(node.id());

@@ -32,7 +32,7 @@ final class DeferredRequestQueue {
      */
     private final Deque<CompletableFuture<Optional<Failure>>> waiting = new ArrayDeque<>();
 
-    /** Whether requests are waiting in {@link #waiting}, or are being resumed after their wait. */
+    /** Whether any delayed request is still queued, or is currently being resumed. */
     private volatile boolean running;
 
     /**
@@ -91,9 +91,9 @@ final class DeferredRequestQueue {
     }
 
     /**
-     * Waits until this member has applied all committed entries, and then proposes the missing prerequisite entries. A
-     * member whose state machine is incompatible with the log stops while it applies the committed entries. Waiting
-     * first ensures that such a member proposes nothing.
+     * Waits until this member has applied all committed entries, and then proposes the missing prerequisite entries. If
+     * this member's state machine is incompatible with the log, the member stops during the wait, before it has
+     * proposed anything.
      */
     private void runRound() {
         long deadlineNanos = proposals.timing().requestDeadlineNanos();

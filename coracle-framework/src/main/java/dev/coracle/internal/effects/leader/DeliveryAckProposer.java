@@ -22,7 +22,7 @@ final class DeliveryAckProposer {
 
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** The maximum size of an entry. It is small enough for the entry size limit of any group. */
+    /** The maximum size of a log entry with acknowledgements. It is below every group's limit on the entry size. */
     private static final int MAX_BYTES = 3_500;
 
     /**
@@ -41,8 +41,8 @@ final class DeliveryAckProposer {
     private final Map<OutboxAddress, EffectId> unlogged = new LinkedHashMap<>();
 
     /**
-     * The highest backup mark that a recipient has reported when it acknowledged a delivery. A backup mark is the
-     * number that identifies a consistent backup of several groups.
+     * The highest backup number that any recipient has included in an acknowledgement. Groups exchange this number (the
+     * mark) so that a backup of several groups is consistent.
      */
     private long mark;
 

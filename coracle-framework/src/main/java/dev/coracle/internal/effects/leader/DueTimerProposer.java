@@ -76,9 +76,8 @@ public final class DueTimerProposer {
         if (firstMillis > nowMillis) {
             alarm.ringAt(firstMillis, nowMillis, again);
         } else if (limits.backlog.isFull() || closure.isComplete()) {
-            // Timers cannot fire while the backlog of outgoing events and messages is full, or while the group refuses
-            // input before its deletion. Check again later, because either condition can end without any change in this
-            // group's state.
+            // Timers cannot fire while the backlog of outgoing events and messages is full, or while the group is being
+            // deleted. Check again later, because either condition can end without any change in this group's state.
             alarm.ringIn(proposals.timing().electionNanos(), again);
         } else {
             long knownIndex = state.recordedIndex();

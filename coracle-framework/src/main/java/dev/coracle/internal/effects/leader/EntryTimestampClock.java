@@ -29,8 +29,8 @@ public final class EntryTimestampClock {
     static final long MAX_AGE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /**
-     * The conditions under which the local clock was compared with the other members' clocks. The result stays valid
-     * until the leader changes or the wall clock jumps.
+     * The leader and the clock offset at the time of a clock skew check. The check's result stays valid until the
+     * leader changes or the wall clock jumps.
      *
      * @param offsetMillis the wall clock minus the monotonic clock
      */
@@ -62,8 +62,8 @@ public final class EntryTimestampClock {
     private final Set<Waiting> waiting = new LinkedHashSet<>();
 
     /**
-     * Whether any log entry is waiting for a timestamp, or has waited and is now being proposed. While this is true,
-     * new entries must wait too, so that entries are proposed in order.
+     * Whether any log entry is queued for a timestamp, or is currently being proposed from that queue. If so, new
+     * entries must queue too, so that entries are proposed in order.
      */
     private volatile boolean holding;
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * {@link #hasWork}.
  */
 public final class IdempotencyKeyExpirer {
-    /** The maximum number of keys that one entry removes, so that the entry occupies the applier only briefly. */
+    /** The maximum number of idempotency keys that one log entry removes. The limit keeps the entry quick to apply. */
     private static final int KEYS_PER_ENTRY = 4096;
 
     /**

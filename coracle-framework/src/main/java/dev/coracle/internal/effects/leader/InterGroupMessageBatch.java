@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param predecessor the ID of the message that was sent directly before this batch; null if the recipient need not
  *     check for missing messages
  * @param fill the fraction of the sender's memory limit that is in use. A recipient whose memory is full accepts
- *     messages only if this fraction is at least as high as its own
+ *     messages only if the sender's memory is at least as full
  * @param messages at least one message; only the IDs and payloads are transmitted
  * @param senderCluster the sender's cluster ID, which changes with a restore or a recovery; 0 if the sending host uses
  *     the older data format version 7

@@ -109,7 +109,8 @@ public final class InterGroupMessageReceiver<C> {
             MessagePayload message = MessagePayload.decode(item.payload());
             return message.isReturn() || check(message).room();
         } catch (MalformedException | CommandRefusedException | IllegalArgumentException e) {
-            // An invalid message needs memory too, because it is stored until it is returned to its sender.
+            // An invalid message needs memory too, because this group stores it until it has been returned to the
+            // sender.
             return true;
         }
     }

@@ -43,8 +43,8 @@ public final class LeaderCallBatchProcessor<C, R extends @Nullable Object>
     private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     /**
-     * The failure of a call during which the state machine threw an exception. The caller may retry the call. The
-     * framework does not retry it automatically on the next leader.
+     * The failure that is reported if the state machine throws while handling a call. The caller may retry the call,
+     * but the framework does not automatically retry it on the next leader.
      */
     private static final Failure MACHINE_FAILED = ReplyCallbackFactory.failure(
             Failure.Kind.REFUSED_TRANSFER, "the leader's state machine has failed during the call; see its log");
@@ -92,14 +92,14 @@ public final class LeaderCallBatchProcessor<C, R extends @Nullable Object>
 
     /**
      * Whether the state machine was not allowed to do all of its work in its last batch. This happens if the group is
-     * at a memory limit, is being deleted, or is handing over its leadership. It also happens if the group is a
-     * restored copy whose side effects (events, messages and timers) an operator has not enabled yet.
+     * at a memory limit, is being deleted, or is handing over its leadership. It also happens in a restored copy of a
+     * group, until an operator enables its events, messages and timers.
      */
     private volatile boolean restricted;
 
     /**
-     * The most recent term in which this member, as leader, has applied all entries of earlier terms. The state machine
-     * must not handle calls before that point in a term, because it would see stale state.
+     * The latest term in which this member, as leader, has caught up by applying all entries of earlier terms. A new
+     * leader must not handle calls until it has caught up, because its state would be stale.
      */
     private volatile long readyTerm;
 

@@ -45,9 +45,9 @@ public final class MessageAckFetcher {
     }
 
     /**
-     * Prepares this group to accept a batch of messages from another group, the sender, and then calls {@code next}.
-     * First, logs which group the sender's name refers to. Then asks the sender which of this group's own messages it
-     * has received, and logs those as delivered.
+     * Prepares this group to accept a batch of messages, and then calls {@code next}. First records the sending group's
+     * ID in the log. Then asks the sending group which messages it has received from this group, and records those as
+     * delivered.
      *
      * @param next receives the deadline for appending the batch's messages to the log
      */

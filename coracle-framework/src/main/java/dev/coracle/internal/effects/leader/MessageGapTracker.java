@@ -32,8 +32,8 @@ public final class MessageGapTracker {
     private final OutboxAndTimerEntryProposer proposals;
 
     /**
-     * The gaps that this leader has found in the group's outgoing messages, by recipient name. The map may still
-     * contain gaps that have since been resolved.
+     * The message gaps that this leader has found, by recipient name. In a gap, this group and the recipient disagree
+     * about which message was delivered last. The map may still contain gaps that have since been resolved.
      */
     private final Map<String, Found> found = new ConcurrentSkipListMap<>();
 

@@ -40,8 +40,8 @@ public final class MessageRecipientIdRecorder {
     private final long ownCluster;
 
     /**
-     * The number of groups that the cluster had deleted when {@code sweep} last found this group's records of its
-     * message recipients up to date. This field and {@link #sweeping} are used only on the worker thread.
+     * The cluster's total number of group deletions, as of the last time that {@code sweep} found no outdated recipient
+     * records. This field and {@link #sweeping} are used only on the worker thread.
      */
     private long swept = -1;
 
@@ -122,9 +122,9 @@ public final class MessageRecipientIdRecorder {
     }
 
     /**
-     * Returns whether the named group may have been deleted although this host's catalogue still lists it. If it was
-     * deleted, an earlier leader of this group may already have treated the messages to it as undeliverable. The
-     * deleted group may still be running and send the same messages back, so they would be returned twice.
+     * Returns whether this host may have missed the deletion of the named group. In that case, an earlier leader of
+     * this group may already have bounced the messages to it as undeliverable. If the deleted group is still running,
+     * it could bounce the same messages a second time.
      */
     private boolean mayHaveMissedDeletion(String name) {
         RecipientNameBinding binding = state.bindingOf(name);
@@ -154,8 +154,8 @@ public final class MessageRecipientIdRecorder {
     }
 
     /**
-     * Returns whether this group is waiting for the named recipient to be restored. It waits if it was itself restored
-     * from a backup and the recipient no longer exists. Thread-safe.
+     * Returns whether this group is waiting for the named message recipient to be restored. That is the case if this
+     * group was restored from a backup and the recipient no longer exists. Thread-safe.
      */
     boolean awaitsRestore(String group) {
         return awaitsRestore(GroupNames.setOf(group), recipients.catalogue());
@@ -295,9 +295,9 @@ public final class MessageRecipientIdRecorder {
     }
 
     /**
-     * Returns whether this group has processed the first {@code deleted} deletions of groups in the cluster. This
-     * host's catalogue must include those deletions, and this group must have removed the IDs that it recorded for the
-     * deleted groups. Thread-safe.
+     * Returns whether this group has cleaned up after the cluster's first {@code deleted} group deletions. This host
+     * must know of those deletions, and this group must no longer have the deleted groups on record as message
+     * recipients. Thread-safe.
      */
     public boolean hasSwept(long deleted) {
         GroupCatalogueState catalogue = recipients.catalogue();

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 public interface MessageRecipientLookup {
     MessageRecipientLookup NONE = new MessageRecipientLookup() {};
 
-    /** Returns the ID of the cluster of hosts. */
+    /** Returns the ID of the cluster that the hosts form, as opposed to the cluster ID of an individual group. */
     default long clusterId() {
         return 0;
     }

@@ -43,8 +43,8 @@ public final class OutboxAndTimerEnablementPolicy {
     private final @Nullable OutboxAndTimerEnablementProposer effects;
 
     /**
-     * Whether an attempt to enable events, messages and timers has failed because a member might run a release that
-     * does not support them. Once this is true, commands are proposed without first making such an attempt.
+     * Whether enabling events, messages and timers has failed because some member's release might not support them.
+     * From then on, commands no longer wait for another attempt to enable them.
      */
     private volatile boolean refused;
 
@@ -132,8 +132,8 @@ public final class OutboxAndTimerEnablementPolicy {
                 || versions.required().application() >= since) {
             effects.await(deadlineNanos, reply, next);
         } else if (!refused && !hasHistory.getAsBoolean()) {
-            // The group has applied no command yet. Try to enable events, messages and timers first, so that those of
-            // its first commands are not dropped.
+            // The group has applied no command yet. Try to enable events, messages and timers now, because any that the
+            // first commands produce would otherwise be dropped.
             effects.await(
                     deadlineNanos,
                     ReplyCallbackFactory.of(none -> {}, failure -> goOnIfRefused(failure, reply, next)),
@@ -164,7 +164,10 @@ public final class OutboxAndTimerEnablementPolicy {
                 () -> beforeCommand(needed, deadlineNanos, reply, () -> identity.await(deadlineNanos, reply, next)));
     }
 
-    /** Returns whether {@link #advance} has no steps left for enabling the group's events, messages and timers. */
+    /**
+     * Returns whether all steps to enable the group's events, messages and timers are done, so that {@link #advance}
+     * has no work left.
+     */
     boolean isComplete() {
         boolean begun = effects == null ? !state.origin().hasBegun() || identity.isApplied() : effects.isApplied();
         return begun && (!state.origin().hasBegun() || versions.required().covers(CompatibilityVersion.EFFECTS));

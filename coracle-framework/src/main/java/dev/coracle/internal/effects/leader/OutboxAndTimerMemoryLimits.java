@@ -66,8 +66,9 @@ public final class OutboxAndTimerMemoryLimits implements AutoCloseable {
         private volatile boolean wasUsed;
 
         /**
-         * The hard limit on the usage, at which even commands that are declared to need no additional memory are
-         * refused. The value is 0 (unset) until such a command is first admitted beyond the normal limit.
+         * The hard limit on the memory usage. Commands that claim to need no additional memory may exceed the normal
+         * limit, but not this one. The value is 0 (unset) until such a command is first admitted beyond the normal
+         * limit.
          */
         private volatile long ceilingBytes;
 
@@ -234,8 +235,8 @@ public final class OutboxAndTimerMemoryLimits implements AutoCloseable {
     }
 
     /**
-     * Returns the category, such as timers, whose memory limit forbids logging a command, or null if the command may be
-     * logged. {@code needsRoom} is false if the command is declared to need no additional memory.
+     * Returns the category of memory usage, such as timers, that is too full to admit a command, or null if the command
+     * can be admitted. {@code needsRoom} is false if the command is declared to need no additional memory.
      */
     @Nullable
     Part full(boolean needsRoom) {

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OutboxAndTimerStatusReporter {
     /**
-     * How long an event or message may be pending before a warning is reported, if its last delivery attempt failed. In
-     * all other cases, {@link #PATIENCE} applies.
+     * The age at which an undelivered event or message causes a warning, if its last delivery attempt failed. Otherwise
+     * {@link #PATIENCE} applies.
      */
     private static final Duration FAILED_PATIENCE = Duration.ofSeconds(2);
 

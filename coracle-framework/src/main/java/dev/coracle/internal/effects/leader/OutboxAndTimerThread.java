@@ -32,8 +32,8 @@ public final class OutboxAndTimerThread implements AutoCloseable {
     }
 
     /**
-     * Returns a {@code Reply} that any thread may complete. Completing it runs {@code next} or {@code onFailure} on the
-     * effect processing thread.
+     * Returns a {@code Reply} that any thread may complete. Completing it runs {@code next} or {@code onFailure} on
+     * this object's worker thread.
      */
     <T extends @Nullable Object> Reply<T> reply(Consumer<? super T> next, Consumer<Failure> onFailure) {
         return ReplyCallbackFactory.<T>of(

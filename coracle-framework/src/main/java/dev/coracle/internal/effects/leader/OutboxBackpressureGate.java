@@ -147,8 +147,8 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
     }
 
     /**
-     * Returns whether an entry that a client has proposed has an idempotency key. Clients use the entry kind
-     * {@code EFFECTS} only for commands with such a key.
+     * Returns whether a client's proposed entry has an idempotency key. Checking for the entry kind {@code EFFECTS} is
+     * enough, because clients use that kind only for commands with such a key.
      */
     private boolean hasKey(byte[] data) {
         return isNative && data[0] == EntryEnvelope.EFFECTS;

@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
  * Runs only on the leader. All methods except {@link #problemOf} are confined to one worker thread.
  */
 public final class OutboxDispatcher {
-    /** The maximum size of a batch. It fits about 2,000 small events or messages. */
+    /** The maximum size of a batch. That is enough for about 2,000 small events or messages. */
     private static final long BATCH_BYTES = 256 << 10;
 
     private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);

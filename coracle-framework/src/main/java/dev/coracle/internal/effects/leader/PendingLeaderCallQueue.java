@@ -94,7 +94,7 @@ final class PendingLeaderCallQueue<R extends @Nullable Object> {
 
     /**
      * Marks the next waiting call as running, and returns it. Returns null if no call is waiting, or if this member is
-     * no longer the leader in {@code turnTerm}.
+     * no longer the leader in {@code turnTerm}, the term in which the current batch of calls began.
      */
     synchronized @Nullable Waiting<R> begin(long turnTerm) {
         Check.that(running == null, "a call was neither answered nor refused");
@@ -108,7 +108,7 @@ final class PendingLeaderCallQueue<R extends @Nullable Object> {
 
     /**
      * Stores the response to the running call until the current batch of calls ends. Fails the call instead if this
-     * member is no longer the leader in {@code turnTerm}.
+     * member is no longer the leader in {@code turnTerm}, the term in which the batch began.
      */
     void answer(Waiting<R> call, R answer, long turnTerm) {
         Failure failure;

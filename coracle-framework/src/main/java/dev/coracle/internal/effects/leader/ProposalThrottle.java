@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ProposalThrottle {
     /**
-     * Proposed but unapplied entries may use at most {@code 1 / PARTS_OF_LIMIT} of the lowest configured memory limit,
-     * by their estimated size.
+     * The divisor that limits the memory of proposed but unapplied entries. Their estimated size may be at most the
+     * lowest configured memory limit divided by this value.
      */
     private static final int PARTS_OF_LIMIT = 4;
     /**
@@ -79,8 +79,8 @@ public final class ProposalThrottle {
     private long applied;
 
     /**
-     * The largest amount of memory, in bytes, that a recent entry has added in events, messages, timers or idempotency
-     * keys.
+     * The largest number of bytes by which applying one recent entry has grown the stored events, messages, timers and
+     * idempotency keys.
      */
     private double growthBytes;
 
@@ -113,8 +113,8 @@ public final class ProposalThrottle {
     }
 
     /**
-     * Records how many bytes of memory an applied entry has just added in events, messages, timers or an idempotency
-     * key.
+     * Records the number of bytes by which the entry just applied has grown the stored events, messages, timers and
+     * idempotency keys.
      */
     public synchronized void onGrowth(long bytes) {
         growthBytes = Math.max(growthBytes, (double) bytes);

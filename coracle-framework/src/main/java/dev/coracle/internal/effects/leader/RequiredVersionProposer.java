@@ -45,16 +45,16 @@ public final class RequiredVersionProposer {
     private volatile boolean advancing;
 
     /**
-     * The highest application version that any command so far has needed. It is safe to log this as the required
-     * version, even before this host learns that the cluster requires it. The command's sender has already checked that
-     * the cluster does.
+     * The highest application version that any command so far has needed. The command's sender has already checked that
+     * the cluster requires this version. The group can therefore record the requirement in its log, even if this host
+     * has not learned of it yet.
      */
     private final AtomicInteger neededApplication = new AtomicInteger();
 
     /**
-     * Creates the component for one group.
+     * Creates the proposer for one group.
      *
-     * @param logged supplies the version that the group's applied entries require
+     * @param logged supplies the minimum version that the group's log requires, as of the last applied entry
      */
     public RequiredVersionProposer(
             OutboxAndTimerState state,
@@ -139,8 +139,8 @@ public final class RequiredVersionProposer {
             if (application <= logged.get().application()) {
                 next.run();
             } else {
-                // The version entry that was just applied was proposed before this command arrived, and its version is
-                // too low for the command. Fail the command, so that its sender retries.
+                // The entry that has just raised the group's required version was proposed before this command arrived,
+                // and the command needs a higher version. Fail the command, so that its sender retries.
                 reply.failed(ReplyCallbackFactory.failure(
                         Failure.Kind.NO_LEADER, "the leader has not logged the required version yet"));
             }
@@ -196,8 +196,8 @@ public final class RequiredVersionProposer {
     }
 
     /**
-     * Makes one attempt to record the cluster's required version in the group's log, without waiting for a request to
-     * need it. Called on the leader's {@code OutboxAndTimerThread}.
+     * Makes one attempt to record the cluster's required version in the group's log, even if no request needs that
+     * version yet. Called on the leader's {@code OutboxAndTimerThread}.
      */
     void advance(Runnable again) {
         if (hasWork()) {

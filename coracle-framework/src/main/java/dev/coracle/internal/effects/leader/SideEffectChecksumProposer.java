@@ -18,15 +18,15 @@ public final class SideEffectChecksumProposer {
     private static final long COLLECT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     /**
-     * How long a group with a {@code DecidingStateMachine} delays a digest entry that would cover only commands without
-     * events, messages or timers. Nothing waits for such a digest, and each one costs a round of replication and a file
-     * write on every replica.
+     * How long a group with a {@code DecidingStateMachine} waits before logging a checksum for commands that produced
+     * no events, messages or timers. Nothing depends on such a checksum, and each one costs a round of replication and
+     * a file write on every replica.
      */
     private static final long COLLECT_OUTCOMES_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /**
-     * The minimum interval between digest entries in a busy group that runs a {@code DecidingStateMachine}. An event or
-     * message is delivered only after a digest that covers it has been logged, so it may be delayed by up to this
+     * The minimum interval between checksum entries in a busy group that runs a {@code DecidingStateMachine}. Events
+     * and messages are delivered only after their checksum is in the log, so they may be delayed by up to this
      * interval.
      */
     private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(20);

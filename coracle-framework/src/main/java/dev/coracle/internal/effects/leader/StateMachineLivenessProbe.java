@@ -19,8 +19,8 @@ public final class StateMachineLivenessProbe {
     private static final Duration VALIDITY = Duration.ofSeconds(5);
 
     /**
-     * The length of a voter's time slot. The voters take turns by the wall clock, and each starts work that could crash
-     * or hang it only in its own slot. This keeps the voters from all failing at once. The second half of each slot is
+     * The length of each voter's time slot for risky work, that is, work that could crash or hang the voter. The voters
+     * take turns according to the wall clock, so that they do not all fail together. The second half of each slot is
      * unused, to allow for clock skew.
      */
     private static final long SLOT_MILLIS = 2000;

@@ -24,8 +24,8 @@ final class BackupCutoffCalculator {
     private record Raise(long from, long to, long index) {}
 
     /**
-     * For each recent backup, the index of the log entry at which this group adopted the backup's number. Not
-     * replicated.
+     * For each recent multi-group backup, the index of the log entry through which this group learned of that backup's
+     * number. The backup ends just before that entry. Not replicated.
      */
     private final Deque<Raise> raises = new ArrayDeque<>();
 

@@ -13,8 +13,8 @@ public interface ChecksumVerificationProgressFile {
      * The range of log entries whose events, messages and timers, as computed by this member, matched the checksums in
      * the log.
      *
-     * @param after the log index just before the range. It is the last index covered by a mismatching checksum that the
-     *     member has accepted, or 0 if there is none
+     * @param after the log index just before the range. If the member has ever accepted a checksum mismatch, this is
+     *     the last index that the mismatching checksum covers; otherwise 0
      * @param last the last log index in the range
      */
     record Range(long after, long last) {

@@ -15,10 +15,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A set of named items that is ordered by time. It holds a group's timers, or its idempotency keys. Not thread-safe.
+ * A group's timers ordered by due time, or its idempotency keys ordered by expiry time. Each item has a name. Not
+ * thread-safe.
  */
 final class DueTimeOrderedSet {
-    /** An item and its position in {@link #inOrderOfIds}. */
+    /** A timer or idempotency key, with its index in the insertion-ordered list {@link #inOrderOfIds}. */
     private static final class Slot implements Comparable<Slot> {
         final PendingSideEffect item;
         int place;
@@ -111,8 +112,8 @@ final class DueTimeOrderedSet {
     }
 
     /**
-     * Returns the total size of the items that are due. Visits only the items between the given time and that of the
-     * previous call.
+     * Returns the total size of the timers or idempotency keys that are due at the given time. The total is updated
+     * incrementally, by visiting only the items between that time and the time of the previous call.
      */
     long bytesDue(long nowMillis) {
         for (Slot slot :

@@ -29,25 +29,24 @@ public record EventSourceIdentity(long identity, String group, boolean active, l
     }
 
     /**
-     * Returns whether the group has been assigned its source ID, and had the given name at that time. This is initially
-     * false for a group that was restored under another name.
+     * Returns whether the group has an ID as a source of events and messages, and received that ID under the given
+     * name. This is initially false for a group that was restored under another name.
      */
     public boolean hasBegunAs(String name) {
         return hasBegun() && group.equals(name);
     }
 
     /**
-     * Returns whether the group is a copy that was restored under another name, and that an operator has not released
-     * yet. Such a copy publishes no events, sends no messages and fires no timers.
+     * Returns whether the group is suspended because it was restored under another name. Until an operator releases it,
+     * such a copy publishes no events, sends no messages and fires no timers.
      */
     public boolean isHeldCopy() {
         return active && publishingCluster == HELD_COPY;
     }
 
     /**
-     * Returns whether the group with the given name and cluster ID is a copy that was restored under another name, and
-     * that an operator has not released yet. This includes a copy that has not yet logged that its side effects
-     * (events, messages and timers) are suspended.
+     * Returns whether the given group was restored under another name, and is waiting for an operator to enable its
+     * events, messages and timers. The result is true even before the group has recorded their suspension in its log.
      */
     public boolean isUnreleasedCopy(String name, long cluster) {
         return isHeldCopy() || (active && !hasBegunAs(name) && publishingCluster != cluster);

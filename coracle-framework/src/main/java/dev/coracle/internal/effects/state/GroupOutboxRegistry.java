@@ -26,10 +26,7 @@ final class GroupOutboxRegistry {
      */
     private final NavigableMap<String, Integer> shards = new TreeMap<>();
 
-    /**
-     * Maps a recipient's name to the group that the name was found to refer to. A name is absent until it has been
-     * looked up (resolved).
-     */
+    /** The group that each message recipient's name refers to. A name is absent until it has been looked up. */
     final NavigableMap<String, RecipientNameBinding> bindings = new TreeMap<>();
 
     /** The total size of all outboxes. */

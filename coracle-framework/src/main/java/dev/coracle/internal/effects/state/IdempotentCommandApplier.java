@@ -24,8 +24,8 @@ final class IdempotentCommandApplier<R extends @Nullable Object> {
     /** The maximum number of expired keys that one keyed command removes, so that no entry takes long to apply. */
     private static final int MAX_REMOVALS = 16;
 
-    // The outcome codes. The value stored for an idempotency key consists of the command's checksum and length, an
-    // outcome code, and the result or the reason for the refusal.
+    // The codes for a command's outcome. The value stored for an idempotency key consists of the command's checksum and
+    // length, an outcome code, and the result or the reason for the refusal.
     private static final byte RESULT = 0;
     private static final byte NULL_RESULT = 1;
     private static final byte REFUSED = 2;

@@ -24,7 +24,10 @@ public final class LastEventIdFinder {
     private EventSourceIdentity origin = EventSourceIdentity.NONE;
     private EntryId last = new EntryId(0, 0);
 
-    /** Returns an upper bound on the event IDs of a group whose log ends with the entry {@code last}. */
+    /**
+     * Returns an upper bound on the IDs of the events that a group has emitted, given that its log ends with the entry
+     * {@code last}.
+     */
     public static LastEvent lastEvent(long source, String group, EntryId last, long commit) {
         // The last part of an event ID is compared as an unsigned number, so -1 is its maximum.
         return new LastEvent(
@@ -50,7 +53,7 @@ public final class LastEventIdFinder {
         effects.skipNBytes(1);
         origin = EventSourceIdentity.read(effects);
         buffered.reset();
-        // Clear the mark, or the buffer would grow to hold the whole snapshot.
+        // Clear the stream's mark, or the buffer would grow to hold the whole snapshot.
         buffered.mark(0);
         return buffered;
     }

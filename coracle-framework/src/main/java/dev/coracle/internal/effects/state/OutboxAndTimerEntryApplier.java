@@ -42,8 +42,8 @@ public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
     private final @Nullable ActiveStateMachine<C, R> active;
 
     /**
-     * Whether the application has used effects (events, messages and timers) since the cluster's first command,
-     * according to its settings.
+     * Whether the application's settings declare that it has used events, messages and timers since the cluster's first
+     * command.
      */
     private final boolean activeFromStart;
 

@@ -94,9 +94,8 @@ public sealed interface OutboxAndTimerLogEntry {
     }
 
     /**
-     * Removes delivered events or messages from each outbox in {@code ids}, up to the ID given for that outbox. First
-     * raises the group's {@linkplain BackupCutoffCalculator backup mark}, the highest backup number that the group has
-     * seen, to {@code mark}.
+     * Removes delivered events or messages from each outbox in {@code ids}, up to the ID given for that outbox. Before
+     * that, the entry raises the group's latest {@linkplain BackupCutoffCalculator backup number} to {@code mark}.
      */
     record Acknowledge(long mark, Map<OutboxAddress, EffectId> ids) implements OutboxAndTimerLogEntry {
         @Override
@@ -205,8 +204,8 @@ public sealed interface OutboxAndTimerLogEntry {
 
     /**
      * Switches a group to data format version (format level) 8. From then on, the leader writes checksums of the
-     * commands' events, messages and timers to the log. The entry types declared after this one also require level 8 or
-     * above.
+     * commands' events, messages and timers to the log. The entry types below this one also require format version 8 or
+     * later.
      */
     record StartRecording() implements OutboxAndTimerLogEntry {
         @Override
@@ -256,8 +255,8 @@ public sealed interface OutboxAndTimerLogEntry {
         }
 
         /**
-         * Returns whether the timer {@code earlier}, which is due before this entry's timer, must fire first. Returns
-         * false only if this entry shows that the leader does not have {@code earlier}, for example because it runs
+         * Returns whether the timer {@code earlier}, which is due before this entry's timer, must fire first. It must,
+         * unless this entry shows that the leader's state has no such timer, for example because the leader runs
          * different application code. The leader would never fire that timer, so waiting for it would block other
          * timers forever.
          */
@@ -313,8 +312,8 @@ public sealed interface OutboxAndTimerLogEntry {
 
     /**
      * Switches a group to data format version (format level) 9. From then on, {@link SideEffectCollector} puts each
-     * command's events, messages and timers in a canonical order. As at level 8, the leader also writes digests of the
-     * effects to the log.
+     * command's events, messages and timers in a canonical order. As in version 8, the leader also writes their
+     * checksums to the log.
      */
     record StartNormalizing() implements OutboxAndTimerLogEntry {
         @Override

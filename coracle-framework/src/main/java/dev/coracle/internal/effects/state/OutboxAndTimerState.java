@@ -47,8 +47,8 @@ public final class OutboxAndTimerState {
     private static final int WITH_DIGESTS = 3;
 
     /**
-     * The snapshot format version that is written once the group has applied a {@link OutboxAndTimerLogEntry.StartNormalizing}
-     * entry. It has the same layout as version 3.
+     * The snapshot format version of a group that sorts each command's events, messages and timers into a canonical
+     * order; see {@link OutboxAndTimerLogEntry.StartNormalizing}. The layout is the same as in version 3.
      */
     private static final int NORMALIZING = 4;
 
@@ -343,8 +343,8 @@ public final class OutboxAndTimerState {
     }
 
     /**
-     * Returns the stored binding from a message recipient's name to the actual group with that name, or null if this
-     * group has not looked up the name yet.
+     * Returns the record that ties a message recipient's name to a particular group, or null if this group has not
+     * looked up the name yet.
      */
     public synchronized @Nullable RecipientNameBinding bindingOf(String recipient) {
         return outboxes.recipients().containsKey(recipient) ? outboxes.bindingOf(recipient) : null;
@@ -381,8 +381,8 @@ public final class OutboxAndTimerState {
     }
 
     /**
-     * Returns the highest ID that is at most {@code id} among the messages addressed to {@code group}. If {@code group}
-     * has already acknowledged a later message, returns the ID of the last acknowledged message instead. Passing
+     * Returns the ID of the last message to {@code group} whose ID does not exceed {@code id}. If {@code group} has
+     * already acknowledged a later message, returns the ID of the last acknowledged message instead. Passing
      * {@link EffectId#NONE} therefore always returns the last acknowledged ID.
      */
     public synchronized EffectId lastMessageUpTo(String group, EffectId id) {

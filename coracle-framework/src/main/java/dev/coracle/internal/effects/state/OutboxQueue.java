@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class OutboxQueue {
     /**
-     * The items. From {@link #first} on, their IDs are ascending and greater than {@link #acknowledged}. Earlier slots
-     * are null.
+     * The queued events or messages. The pending ones start at index {@link #first}, and earlier slots are null. Their
+     * IDs are ascending and greater than {@link #acknowledged}.
      */
     private final ArrayList<@Nullable PendingSideEffect> items = new ArrayList<>();
 
@@ -96,8 +96,8 @@ final class OutboxQueue {
     }
 
     /**
-     * Returns the highest ID of a pending item that is at most {@code id}. If there is no such item, returns the ID of
-     * the last acknowledged item.
+     * Returns the ID of the last pending event or message whose ID does not exceed {@code id}. If there is no such
+     * item, returns the ID of the last acknowledged item.
      *
      * <p>This is used to detect lost messages. Given the last ID that the recipient has received, the result equals
      * that ID unless there is a gap.

@@ -17,7 +17,8 @@ import java.nio.charset.StandardCharsets;
  * @param name the name of a timer or a key, as produced by {@link #nameOf}; otherwise empty
  * @param payload the encoded content, which must not be modified
  */
-@SuppressWarnings("ArrayRecordComponent") // The array is harmless, because equals() is never called.
+// An array component is harmless in this record, because equals() is never called.
+@SuppressWarnings("ArrayRecordComponent")
 public record PendingSideEffect(EffectId id, long timeMillis, String name, byte[] payload) {
     /**
      * The estimated heap overhead of an item: this object, its ID, the payload's array header, and its slot in a list.

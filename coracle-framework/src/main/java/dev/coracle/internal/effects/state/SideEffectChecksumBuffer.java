@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class SideEffectChecksumBuffer {
     /**
-     * The maximum number of buffered digests, one per command. The limit is reached only if the leader keeps appending
-     * commands without writing their digests to the log. The buffered digests are then dropped unverified.
+     * The maximum number of buffered checksums. Each covers the events, messages and timers of one command. The limit
+     * is reached only if the leader keeps appending commands without logging their checksums. The buffered checksums
+     * are then dropped unverified.
      */
     private static final int MAX_COMMANDS = 1 << 18;
 
@@ -132,8 +133,8 @@ final class SideEffectChecksumBuffer {
     }
 
     /**
-     * Returns whether the given digest entry starts exactly where the digests already in the log end. If not, the entry
-     * is stale or a duplicate.
+     * Returns whether the range of entries that the given checksum covers starts right after the range of the last
+     * logged checksum. If not, the given checksum is stale or a duplicate.
      */
     boolean isNext(OutboxAndTimerLogEntry.Digest entry) {
         return isOn() && entry.after() == recorded;

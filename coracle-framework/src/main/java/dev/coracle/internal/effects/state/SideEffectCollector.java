@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 final class SideEffectCollector<C> implements Effects<C> {
     /**
      * The kind of a call on {@link Effects}. Each kind has a {@code code}, which represents it in the checksum of the
-     * side effects (events, messages and timers). It also has a {@code counter}, which selects the sequence from which
-     * its calls are numbered.
+     * side effects (events, messages and timers). It also has a {@code counter}, the index of the counter that numbers
+     * calls of this kind.
      */
     private enum Kind {
         EVENT('e', 0),
@@ -68,7 +68,8 @@ final class SideEffectCollector<C> implements Effects<C> {
     private final long term;
 
     /**
-     * The command's calls so far to emit events, send messages, or change timers, or null once the command has ended.
+     * The calls that the command has made so far to emit events, send messages or change timers. Null once the command
+     * has ended.
      */
     private @Nullable List<Call> calls = new ArrayList<>();
 

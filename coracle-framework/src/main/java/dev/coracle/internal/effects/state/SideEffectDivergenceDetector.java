@@ -46,8 +46,9 @@ public final class SideEffectDivergenceDetector {
     private volatile ChecksumVerificationProgressFile.@Nullable Range agreed;
 
     /**
-     * Whether this member found a stored range of already verified log entries at startup. An operator can delete that
-     * range to make the member accept events, messages and timers that do not match the checksums in the log.
+     * Whether, at startup, this member had a stored record of which log entries it had already verified. An operator
+     * can delete that record to make the member accept events, messages and timers that do not match the checksums in
+     * the log.
      */
     private boolean hadRange;
 

@@ -5,7 +5,10 @@ import java.nio.charset.StandardCharsets;
 
 /** Encodes the names under which timers are stored. The first character says how the rest is encoded. */
 public final class TimerNameCodec {
-    /** The prefix for an application's timer name in UTF-8. The name may be empty. */
+    /**
+     * The prefix of a stored timer name that holds the application's name for the timer in UTF-8. That name may be
+     * empty.
+     */
     private static final String OF_COMMAND = "c";
 
     /**
@@ -32,7 +35,10 @@ public final class TimerNameCodec {
         return OF_MALFORMED_NAME + PendingSideEffect.nameOf(chars.array());
     }
 
-    /** Returns the application's name for a stored timer name, for display to operators. A long name is truncated. */
+    /**
+     * Converts a stored timer name back to the name that the application gave, for display to operators. A long name is
+     * truncated.
+     */
     public static String shown(String kept) {
         if (kept.isEmpty() || kept.startsWith(OF_RETURN)) {
             return "(the return of a message)";

@@ -61,10 +61,7 @@ public final class GroupCreator {
     private final RandomGenerator random;
     private final AtomicInteger open = new AtomicInteger();
 
-    /**
-     * The requests to create groups that will be processed together next. Used only on the root group's worker thread,
-     * like {@link #busy}.
-     */
+    /** The next batch of requests to create groups. Used only on the root group's worker thread, like {@link #busy}. */
     private final List<Request> waiting = new ArrayList<>();
 
     private boolean busy;
@@ -208,8 +205,8 @@ public final class GroupCreator {
         final List<Request> requests;
 
         /**
-         * The next unused replica ID (key) at the time when the last create command was proposed. The command is
-         * applied only if that ID is still the next one. So until the ID is taken, the command may still take effect.
+         * The first unused replica ID (key) when the last create command was proposed. That command is valid only while
+         * this ID is unused, so it may still take effect until the ID is taken.
          */
         private long proposedKey;
 

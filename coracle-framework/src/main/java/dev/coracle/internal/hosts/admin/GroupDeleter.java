@@ -59,8 +59,8 @@ public final class GroupDeleter {
         private GroupOutboxDrainer drain;
 
         /**
-         * The ID of the group that the name first resolved to, or 0 until then. A later group with the same name is not
-         * deleted.
+         * The ID of the group to delete, or 0 until its name has been looked up. Remembering the ID protects a newer
+         * group with the same name from deletion.
          */
         private long id;
 

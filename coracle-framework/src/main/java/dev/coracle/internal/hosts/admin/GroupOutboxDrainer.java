@@ -47,8 +47,8 @@ final class GroupOutboxDrainer {
     private final Map<String, String> problems = new TreeMap<>();
 
     /**
-     * The groups that cannot be told to refuse input before their deletion, because their leaders run an older release
-     * (data format version 7). For these groups, this class only polls the pending events, messages and timers.
+     * The groups whose leaders run an older release (data format version 7), and so cannot block new input before the
+     * deletion. For these groups, this class only polls the pending events, messages and timers.
      */
     private final Set<String> notClosed = new HashSet<>();
 
@@ -60,8 +60,8 @@ final class GroupOutboxDrainer {
 
     /**
      * The topics and message recipients that are known to work, because they have accepted a batch from any of the
-     * groups being deleted. The set is not kept per group, because one group's batch may be waiting while a working
-     * receiver handles another group's.
+     * groups being deleted. All groups share this set, because a healthy receiver may keep one group waiting while it
+     * serves another.
      */
     private final Set<Target> working = new HashSet<>();
 
@@ -142,8 +142,8 @@ final class GroupOutboxDrainer {
     private void poll(OutboxAdminTask.Action step, long endNanos, long pauseNanos, Runnable next) {
         long nowNanos = editor.timing().nanoTime();
         int watched = notClosed.size();
-        // Even if endNanos is close, give the requests time for a response: at least an eighth of the time that is left
-        // for the whole deletion.
+        // Allow the requests at least an eighth of the deletion's remaining time, even if the current wait ends sooner
+        // (at endNanos).
         long answerNanos = nowNanos + Math.max(endNanos - nowNanos, (deadlineNanos - nowNanos) / 8);
         leaders.sendAll(groups.stream().map(group -> request(group, step)).toList(), answerNanos, () -> {
             if ((isWaiting(step) || notClosed.size() > watched)

@@ -92,8 +92,8 @@ final class MessageGapFinder {
         positions.forEach((sender, known) -> {
             Set<String> others = new TreeSet<>(known.delivered().keySet());
             if (isRestored(sender) && !others.isEmpty()) {
-                // Also request the sender's status, which lists its disagreements with deleted groups about which
-                // messages were delivered (message gaps).
+                // Also request the sender's status. It lists any deleted groups with which the sender disagrees about
+                // the last delivered message.
                 requests.add(request(sender, OutboxAdminTask.of(OutboxAdminTask.Action.STATUS, "", 0), collect));
             }
             others.addAll(recipients.getOrDefault(known.identity(), Set.of()));

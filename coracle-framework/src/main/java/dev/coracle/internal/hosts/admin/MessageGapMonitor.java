@@ -42,8 +42,8 @@ public final class MessageGapMonitor {
     private int pause;
 
     /**
-     * A counter that is incremented whenever a group is restored. Each restore starts a series of repeated searches,
-     * and a series ends when it sees that the counter has changed.
+     * A counter that is incremented whenever a group is restored. Each restore starts a series of searches for lost
+     * messages, and a series ends when it sees that the counter has changed.
      */
     private long generation;
 

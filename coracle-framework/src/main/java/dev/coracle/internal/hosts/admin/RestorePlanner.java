@@ -44,8 +44,8 @@ public final class RestorePlanner {
 
     /**
      * Plans the restore of groups from a backup. For each group, reserves a unique replica number (its key) in the
-     * cluster's catalogue of groups. The plan repeats the request's group declarations, with the properties of each
-     * group type taken from this host's own definition of the type.
+     * cluster's catalogue of groups. The plan contains the request's group declarations, but takes each group type's
+     * properties from this host's configuration.
      */
     public void plan(RestoreStep.Request request, long deadlineNanos, Reply<Found> caller) {
         Reply<Found> reply = editor.bounded(deadlineNanos, caller);

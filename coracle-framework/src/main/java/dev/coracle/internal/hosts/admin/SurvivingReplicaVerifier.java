@@ -27,7 +27,7 @@ public final class SurvivingReplicaVerifier {
 
     /**
      * The error message for a recovery that is requested while a replica has entries that are not yet on disk. The
-     * recovery is refused because it would keep those entries, yet report them as lost.
+     * recovery is refused because it would report those entries as lost although they survive.
      */
     private static final String STILL_WRITING =
             "has entries that its disk has not written yet. Repeat the request in a while";

@@ -37,8 +37,8 @@ final class MembershipPlanExecutor {
     private boolean leading;
 
     /**
-     * Whether a membership change is in progress, or this executor is backing off after a failed change. When either
-     * ends, the executor checks whether another change is needed.
+     * Whether a membership change is in progress, or this executor is backing off after a failed change. Afterward, the
+     * executor checks whether another change is needed.
      */
     private boolean busy;
 
@@ -102,8 +102,8 @@ final class MembershipPlanExecutor {
     }
 
     /**
-     * Makes one membership change. The plan is computed again here, because this leader may not have applied all
-     * membership changes of earlier leaders when {@code check} computed it. By now it has.
+     * Makes one membership change. The plan from {@code check} is recomputed first, because it may have been made
+     * before this leader had applied all membership changes of earlier leaders.
      */
     private void change(
             LeaderTaskContext local, Membership members, int turn, long deadlineNanos, Reply<VoidResult> reply) {
@@ -135,8 +135,8 @@ final class MembershipPlanExecutor {
 
     /**
      * Runs {@code next} once {@code target}, the new replica in a replica move, has applied the log up to the current
-     * commit index. The wait ensures that the old replica is not removed if the new one has failed since its promotion
-     * to voter.
+     * commit index. This proves that the new replica has not failed since its promotion to voter, so that the old
+     * replica can safely be removed.
      */
     private void afterProof(
             LeaderTaskContext local,

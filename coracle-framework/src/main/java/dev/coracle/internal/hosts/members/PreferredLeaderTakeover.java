@@ -59,7 +59,7 @@ final class PreferredLeaderTakeover {
 
     private int failures;
 
-    /** Whether an attempt, or the delay before it, is in progress. */
+    /** Whether an attempt to take over the leadership is scheduled or in progress. */
     private boolean busy;
 
     PreferredLeaderTakeover(LeaderRequestRouter route, World.Worker worker, MemberClockAndTimeouts timing) {

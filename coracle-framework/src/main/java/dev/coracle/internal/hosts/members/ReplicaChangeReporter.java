@@ -29,9 +29,9 @@ public final class ReplicaChangeReporter {
     private final World.Worker worker;
     private final MemberClockAndTimeouts timing;
 
-    // The next three sets hold the reports that the cluster's catalogue of groups has not committed yet, and are used
-    // only on the worker thread. "keys" has the removed replicas of groups that run on every voting host. "reports" has
-    // the removals and moves of all other groups.
+    // The next three sets hold the reports that have not been committed to the cluster's metadata yet, and are used
+    // only on the worker thread. "keys" identifies the removed replicas of groups that run on every voting host.
+    // "reports" holds the removals and moves of all other groups.
     private final Set<Long> keys = new TreeSet<>();
     private final Set<Settle.Report> reports = new LinkedHashSet<>();
     private final Set<Dropped.Stop> drops = new LinkedHashSet<>();

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 /** The failed replica moves that all hosts have reported, indexed by group and by target host. */
 final class FailedReplicaMoveIndex {
     /**
-     * The number of recent failed moves to one host at which that host is assumed to be faulty. No further replicas are
-     * then moved to it.
+     * If this many replica moves to one host have failed recently, the host is assumed to be faulty, and no further
+     * replicas are moved to it.
      */
     private static final int MAX_PER_HOST = 3;
 

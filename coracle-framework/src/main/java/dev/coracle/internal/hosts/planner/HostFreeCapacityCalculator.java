@@ -59,7 +59,7 @@ public final class HostFreeCapacityCalculator {
                 || needed(row, host).bytes() <= diskLeft(host);
     }
 
-    /** Explains why a replica does not fit on a host, with the figures. */
+    /** Returns a message that explains why a replica does not fit on a host, including the sizes involved. */
     String shortage(GroupMetadata row, long host) {
         HostRoom room = survey.figuresOf(host).room();
         GroupSize needed = needed(row, host);

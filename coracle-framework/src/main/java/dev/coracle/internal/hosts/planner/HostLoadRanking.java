@@ -73,7 +73,10 @@ final class HostLoadRanking {
                 .sum();
     }
 
-    /** Returns an order of hosts by their number of replicas of a type, and then by their total number of replicas. */
+    /**
+     * Returns a comparator that sorts hosts by how many replicas of the given group type they have, and then by their
+     * total number of replicas.
+     */
     Comparator<Long> emptiestFirst(String type) {
         return Comparator.<Long>comparingInt(host -> replicas(host, type))
                 .thenComparingInt(this::replicas)

@@ -83,7 +83,7 @@ public record HostZonesAndCapacities(
     }
 
     /**
-     * Returns the number of a group's replicas that have all of its data. Not counted are replicas on removed or
+     * Returns how many of a group's replicas have all of its data. This excludes replicas on removed hosts, replicas on
      * unreachable non-voting hosts, and the new replica of an unfinished or aborted move.
      */
     int copies(GroupMetadata row, List<Long> voters) {

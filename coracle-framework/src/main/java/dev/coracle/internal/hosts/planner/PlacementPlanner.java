@@ -376,8 +376,8 @@ public final class PlacementPlanner {
     }
 
     /**
-     * Extends a list of hosts to at most {@code replicas} hosts, by adding non-voting hosts that still run a replica of
-     * the group. Those replicas are thus kept until they can be replaced. Unreachable hosts are not added.
+     * Fills up a group's list of hosts to at most {@code replicas} entries. The added hosts are reachable non-voters
+     * that still run a replica of the group, so that those replicas are kept until they can be replaced.
      */
     private List<Long> filledUp(List<Long> hosts, GroupMetadata row, int replicas) {
         Stream<Long> running = row.replicas().stream()
@@ -454,8 +454,8 @@ public final class PlacementPlanner {
     }
 
     /**
-     * Chooses which {@code replicas} of the given hosts keep their replicas, when a group has too many. Only hosts
-     * whose replica is running are chosen. If there are too few of those, returns all of the given hosts.
+     * Chooses the hosts that keep their replicas when a group has more than {@code replicas} of them. Only hosts whose
+     * replica is running are chosen. If there are too few of those, returns all of the given hosts.
      */
     private List<Long> withoutSurplus(GroupMetadata row, List<Long> hosts, int replicas) {
         List<Long> kept = hosts.stream().filter(host -> survey.runs(host, row)).toList();
@@ -681,8 +681,8 @@ public final class PlacementPlanner {
     }
 
     /**
-     * Returns how much a move counts toward the target host's limit on concurrent moves. A move that has failed before
-     * uses up the whole limit, because a concurrent move may have caused that failure.
+     * Returns how much a move counts toward the target host's limit on concurrent moves. A retry of a failed move uses
+     * up the whole limit and so runs alone, because a concurrent move may have caused the failure.
      */
     private int share(GroupMetadata row, long target) {
         return failures.rank(row, target) > 0 ? MOVES_PER_HOST : 1;

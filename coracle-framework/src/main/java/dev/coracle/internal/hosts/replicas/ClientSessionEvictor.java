@@ -27,7 +27,7 @@ final class ClientSessionEvictor {
     private final ByteBudget.Share share;
     private final MemberClockAndTimeouts timing;
 
-    /** The sessions whose closing has been proposed and is still pending. */
+    /** The sessions that the leader has proposed to close, while those proposals are pending. */
     private final Set<SessionId> closing = ConcurrentHashMap.newKeySet();
 
     /**

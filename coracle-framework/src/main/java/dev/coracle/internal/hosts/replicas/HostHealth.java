@@ -39,8 +39,8 @@ public final class HostHealth implements HostedGroupsStatus {
     private static final long SAMPLE_NANOS = TimeUnit.MILLISECONDS.toNanos(750);
 
     /**
-     * The number of election timeouts for which a starting host waits for the root group's leader to confirm that its
-     * catalogue is current. Until that confirmation or the end of this time, the host is not ready.
+     * How long a starting host stays unready while it waits for confirmation that its list of groups is up to date, in
+     * election timeouts. The confirmation comes from the leader of the cluster's metadata group (the root group).
      */
     private static final int CONFIRMATION_TIMEOUTS = 5;
 

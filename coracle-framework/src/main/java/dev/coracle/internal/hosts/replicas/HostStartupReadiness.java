@@ -119,7 +119,8 @@ final class HostStartupReadiness {
     private boolean isExempt(ReplicaStatusSample sample, long nowNanos) {
         String name = sample.status().name();
         // If the replica has caught up, it is unready only because its group still has a voter on a removed host. The
-        // group drops that voter once all current hosts are voters, so another host may be causing the delay.
+        // group drops that voter only once the replicas on all current hosts are voters, so another host may be causing
+        // the delay.
         boolean waitsForOthers = sample.isCaughtUp(host);
         long progress = waitsForOthers ? 0 : sample.progress();
         List<Optional<GroupStatus>> others = otherReplicas.apply(name);

@@ -113,8 +113,8 @@ public final class HostWideReplicaStorage {
         try (LogStore log = storage.openLog(replica.key())) {
             LogStore.Recovered found = log.recover(0);
             if (found.hardState().term() > seed.term()) {
-                // An earlier start has already prepared this log for the recovery. Only an election after that
-                // preparation can have raised the term above the recovery's term.
+                // An earlier start has already prepared this log for the recovery. The log's term proves this: only a
+                // later election can have raised it above the recovery's term.
                 return;
             }
             agreementsOf(replica.key()).beforeRecovery(found.lastIndex());

@@ -41,8 +41,8 @@ public record HostZoneAndCapacityReporter(
         HeapGauge heap,
         BooleanSupplier awaitsVote) {
     /**
-     * The minimum log size at which a replica takes a snapshot solely so that its size can be estimated more
-     * accurately.
+     * A replica whose log has at least this many bytes may take an extra snapshot, just to get a more accurate estimate
+     * of its size.
      */
     private static final long MIN_LOG_BYTES = 4 << 10;
 

@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 
 /**
  * The version requirements of a group that runs on hosts. Such a group has no required version of its own, and uses
- * that of the root group. Whether its state machines are on disk is fixed in the cluster's catalogue of groups.
+ * that of the root group. The cluster's catalogue of groups fixes whether the group's state machines are on disk.
  *
  * @param rootGate raises the root group's required version
  */
@@ -47,8 +47,8 @@ record HostedGroupVersionRequirements(
     }
 
     /**
-     * Runs {@code send} if all hosts support the version {@code needed}, and otherwise fails {@code reply}. The hosts
-     * are not queried if every release of {@code RaftHost} supports that version.
+     * Runs {@code send} if all hosts support the version {@code needed}, and otherwise fails {@code reply}. The check
+     * is skipped if even the first release of {@code RaftHost} supported that version.
      */
     @Override
     public void unlessAnyIsOlder(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable send) {

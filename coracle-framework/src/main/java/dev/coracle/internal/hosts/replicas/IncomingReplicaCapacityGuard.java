@@ -20,7 +20,7 @@ import java.io.IOException;
  * its majority.
  */
 final class IncomingReplicaCapacityGuard implements ReplicaSizeTracker.Listener {
-    /** The stop cause of a replica that was aborted for lack of heap or disk space. */
+    /** The exception that stops an incoming replica when the host lacks the heap or disk space for it. */
     static final class NoRoomException extends StorageException {
         private static final long serialVersionUID = 1L;
 
@@ -38,8 +38,8 @@ final class IncomingReplicaCapacityGuard implements ReplicaSizeTracker.Listener 
     private volatile boolean ended;
 
     /**
-     * Whether the marker file that shows that the replica is loading its state has been created. Used only on the state
-     * machine's thread.
+     * Whether the "loading" marker file has been created. The file shows that the replica is still loading its state.
+     * Used only on the state machine's thread.
      */
     private boolean marked;
 

@@ -71,9 +71,9 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
         } else if (local == null || isAlwaysEncoded(task)) {
             return choose(attempt, nowNanos, row);
         } else if (task.kind() == CallKind.REQUIRE_VERSION || local.settings().service != null) {
-            // Encode the task and send it to the local replica, as a remote client would. A REQUIRE_VERSION task needs
-            // objects that it receives only during decoding. A built-in service, such as the store, relies on the
-            // receiving side to validate each command.
+            // Encode the task and send it to the local replica, as a remote client would. Two cases need this: a
+            // REQUIRE_VERSION task gets its dependencies from the decoder, and a built-in service such as the store
+            // validates commands on the receiving side.
             return toHost(ownHost, peers.local(), row, true);
         }
         local.route().send(attempt, attempt.tryDeadlineNanos() - nowNanos);
@@ -81,8 +81,8 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
     }
 
     /**
-     * Returns whether a task must be encoded and decoded even if the leader is in this process. Such a task can run
-     * only with objects that the leader passes to it during decoding.
+     * Returns whether a task must be encoded and decoded even if the leader is in this process. Such a task gets its
+     * dependencies from the leader's decoder, and cannot run without them.
      */
     private static boolean isAlwaysEncoded(LeaderTask<?> task) {
         return task instanceof QueryTask<?>

@@ -177,8 +177,8 @@ public final class LocalReplicaRegistry {
     }
 
     /**
-     * For each deleted group that had a replica on this host, tells the cluster's catalogue of groups once that replica
-     * has stopped. If the replica has not run since this host started, the report is sent immediately.
+     * Reports to the cluster's metadata group when this host's replicas of deleted groups have stopped. A replica that
+     * has not run since this host started is reported immediately.
      */
     private void reportDrops(DeletedGroupRecords deletions, Map<Long, CompletableFuture<List<Long>>> downs) {
         Set<Long> awaited = new HashSet<>();
@@ -205,7 +205,10 @@ public final class LocalReplicaRegistry {
                 : slot.clients().route(() -> factory.newRoute(slot, root));
     }
 
-    /** Marks each group that is declared but does not exist as stopped, with the given reason. */
+    /**
+     * Marks the groups that the application has declared, but that do not exist in the cluster, as stopped for the
+     * given reason.
+     */
     public void refuseMissing(String reason) {
         LOG.error("the declared groups cannot be created: {}", reason);
         slots.values().forEach(slot -> slot.refuseIfMissing(reason));

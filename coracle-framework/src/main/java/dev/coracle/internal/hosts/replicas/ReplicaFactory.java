@@ -157,8 +157,8 @@ public final class ReplicaFactory {
     }
 
     /**
-     * Logs a warning for each log entry that is configured to be skipped, but whose group is not in the cluster's
-     * catalogue of groups. This is not an error, because a joining host may learn of the group later.
+     * Logs a warning if the settings ask to skip a log entry of an unknown group. This is not an error, because a
+     * joining host may learn of the group later.
      */
     void warnOfStraySkips(GroupCatalogueState state) {
         for (LogEntryToSkip entry : host.skippedEntries) {
@@ -325,7 +325,7 @@ public final class ReplicaFactory {
                 newRandom().nextLong());
     }
 
-    /** Returns the ID of the cluster of hosts. */
+    /** Returns the ID of the cluster that the hosts form, as opposed to the cluster ID of an individual group. */
     long clusterId() {
         return root.identity().clusterId();
     }

@@ -61,8 +61,8 @@ public final class ReplicaLifecycleManager {
     private volatile boolean deleted;
 
     /**
-     * Whether a move of this group to this host was undone because this host's application was incompatible with the
-     * group's log. The flag remembers the incompatibility after the replica has been dropped. Modified only on the
+     * Whether this host's application turned out to be incompatible with the group's log while a replica was being
+     * moved here. The flag stays set after the move has been undone and the replica dropped. Modified only on the
      * worker thread.
      */
     private volatile boolean hasContradicted;
@@ -252,8 +252,8 @@ public final class ReplicaLifecycleManager {
 
     /**
      * Drops the reference to a replica whose move to this host was aborted, so that its heap can be reclaimed. This
-     * method does not wait for the cluster's catalogue of groups to undo the move, because that needs a majority of the
-     * hosts and may take a long time.
+     * method does not wait until the move has been undone in the cluster's metadata, because that needs a majority of
+     * the hosts and may take a long time.
      */
     private void release(StartedReplica replica, String reason) {
         if (state instanceof ReplicaLifecycleState.Started last

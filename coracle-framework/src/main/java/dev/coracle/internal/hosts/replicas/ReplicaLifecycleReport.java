@@ -25,7 +25,7 @@ public final class ReplicaLifecycleReport {
         this.state = state;
     }
 
-    /** Returns whether the replica has stopped for a reason that may be damage to its files. */
+    /** Returns whether the replica has stopped with a failure that corrupt files could have caused. */
     boolean mayBeDamaged() {
         StartedReplica last = state.started();
         return last != null && last.lifecycle().suspectsFiles();

@@ -16,7 +16,7 @@ import java.util.function.Predicate;
  * @param elsewhere the number of groups that run only on other hosts
  */
 record ReplicaStatusSummary(long host, List<ReplicaStatusSample> samples, int elsewhere) {
-    /** The maximum number of groups with warnings, and of resource limits, that the summary lists. */
+    /** The maximum length of the summary's two lists: the groups that have warnings, and the resource limits. */
     private static final int MAX_LISTED = 5;
 
     List<String> warnings() {

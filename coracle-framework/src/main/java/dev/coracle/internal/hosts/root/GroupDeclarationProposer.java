@@ -23,8 +23,8 @@ import java.util.stream.Collectors;
 final class GroupDeclarationProposer {
     /**
      * The maximum backoff, in election timeouts, between checks of which group types the other hosts have. A long
-     * backoff does not delay the creation of a group. When a host starts and completes the majority that supports a
-     * type, that host proposes the declaration itself.
+     * backoff does not delay the creation of a group. If a starting host gives a type the support of a majority, that
+     * host proposes the declaration itself.
      */
     private static final int MAX_PAUSE = 8;
 

@@ -91,11 +91,12 @@ public final class HostPlacementInfoCollector {
     }
 
     /**
-     * Handles another host's request for this host's {@code HostPlacementInfo}. Hosts of release 4d560711 send an empty
-     * request.
+     * Handles another host's request for this host's {@code HostPlacementInfo}. Older hosts (built from commit
+     * 4d560711) send an empty request.
      */
     public HostPlacementInfo answer(ByteReader request) throws MalformedException {
-        // Read and ignore the "exact" flag, with which the older release 9e2ff4b3 requests a garbage collection.
+        // Read and ignore the "exact" flag. Older hosts (built from commit 9e2ff4b3) set it to request a garbage
+        // collection.
         var unused = request.hasMore() && request.bool("exact");
         zones.putAll(HostPlacementInfo.readZones(request));
         zones.keySet().retainAll(membership.get().table().members().keySet());

@@ -60,7 +60,7 @@ final class ReplacedHostRemover {
     /** Polls until the replaced host can be removed, and removes it. */
     void watch() {
         ConfState hosts = membership.get().configuration();
-        // IDs are assigned in ascending order, so a host cannot have replaced one with a higher ID.
+        // Host IDs are assigned in ascending order, so the replaced host must have a lower ID than its replacement.
         if (replaced == 0
                 || replaced >= host
                 || (hosts.contains(host)

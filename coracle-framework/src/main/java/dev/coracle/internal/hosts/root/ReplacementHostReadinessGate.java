@@ -69,7 +69,10 @@ public final class ReplacementHostReadinessGate {
         this.patienceNanos = patienceNanos;
     }
 
-    /** Returns why the host is still waiting, or the empty string if it is not. */
+    /**
+     * Returns why this newly joined host is still waiting for lost replicas to be replaced, or the empty string if it
+     * is not waiting.
+     */
     public String unreadyReason() {
         if (awaitsVote()) {
             return "it does not vote yet, and so has no replicas";
@@ -131,9 +134,9 @@ public final class ReplacementHostReadinessGate {
 
     private static boolean isWhole(
             GroupMetadata row, Map<Long, ReplicaReport> reports, List<Long> remaining, int votingHosts) {
-        // If the cluster's catalogue of groups lists no lost host for this group, then the group's Raft configuration,
-        // even a joint one, does not depend on a lost host. A host stays listed until the group has completely removed
-        // its replica.
+        // It is enough to look for lost hosts in the group's metadata. A host stays listed there until the group has
+        // completely removed its replica, so no Raft configuration of the group, not even a joint one, depends on an
+        // unlisted host.
         boolean listsLostHost = !remaining.containsAll(row.hosts());
         List<List<Long>> views = reports.entrySet().stream()
                 .filter(each -> each.getValue().status().leader() != 0

@@ -114,9 +114,8 @@ public final class ReplicaMoveCoordinator {
     }
 
     /**
-     * Handles a new state of the group catalogue. Starts the periodic planning of replica moves as soon as the cluster
-     * needs it. The cluster needs it if it uses availability zones or fixed numbers of replicas, or if it has deleted a
-     * group.
+     * Handles a new state of the group catalogue. Starts the periodic planning of replica moves once the cluster uses
+     * availability zones or fixed numbers of replicas, or has deleted a group.
      *
      * @param last the previous state, or null if {@code state} is the first one
      * @param isUrgent whether to plan immediately; false if the only changes are created or deleted groups

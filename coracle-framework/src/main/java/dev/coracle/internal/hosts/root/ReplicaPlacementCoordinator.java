@@ -199,7 +199,7 @@ public final class ReplicaPlacementCoordinator {
 
     /**
      * Removes the host {@code replaced} from the cluster once it has no replicas left. {@code joiner} is the new host
-     * that replaces it. The leader calls this method because a joiner that runs the older release a5da3a54 does not
+     * that replaces it. The leader calls this method because an older joiner (built from commit a5da3a54) does not
      * request the removal itself.
      */
     void removeWhenReleased(long joiner, long replaced) {

@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RootGroupMembershipPolicy extends ReservedIdMembershipPolicy {
     /**
-     * The time before a host removal's deadline at which waiting ends and one last attempt is made. If that attempt
-     * fails, the caller receives the reason instead of a timeout.
+     * How long before its deadline a host removal stops waiting and makes one last attempt. If that attempt fails, the
+     * caller receives the reason instead of a timeout.
      */
     private static final long LAST_TRY_NANOS = TimeUnit.MILLISECONDS.toNanos(750);
 

@@ -129,9 +129,9 @@ public final class SupportedGroupTypesQuery implements GroupCreationPlanner {
     }
 
     /**
-     * Returns whether a group's status proves that the reporting host supports the group's type. Hosts also report
-     * groups whose type they lack, so not every status does. A status without a cluster ID always does: such a group
-     * has not been created yet, so the reporting host must have declared it.
+     * Returns whether a host's status report for a group proves that the host supports the group's type. The report
+     * alone is no proof, because hosts also report groups whose type they lack. A report without a cluster ID is proof,
+     * however: that group has not been created yet, so the host must have declared it.
      */
     private static boolean provesType(GroupStatus group) {
         return group.clusterId() == 0

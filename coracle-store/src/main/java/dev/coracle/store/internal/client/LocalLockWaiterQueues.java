@@ -38,13 +38,16 @@ public final class LocalLockWaiterQueues {
         return oldest;
     }
 
-    /** Returns whether there is a local waiter behind the given one that has not been woken yet. */
+    /**
+     * Returns whether this process has another lock waiter behind the given one, and that next waiter has not been
+     * woken yet.
+     */
     public synchronized boolean isNextAsleep(Span queue, long createRevision) {
         Map.Entry<Long, CompletableFuture<Boolean>> next = waitersOf(queue).higherEntry(createRevision);
         return next != null && !next.getValue().isDone();
     }
 
-    /** Wakes the waiters whose keys were created before the given revision. */
+    /** Wakes this process's lock waiters that joined the lock's queue before the given store revision. */
     public void wakeBefore(Span queue, long revision) {
         List<CompletableFuture<Boolean>> older;
         synchronized (this) {

@@ -12,8 +12,8 @@ public enum LongPollKind {
     WATCHES(12_288);
 
     /**
-     * Long keys make a long poll count as several polls against the member's limit on waiting polls. This is the number
-     * of key bytes per extra poll.
+     * The number of key bytes that count as one extra long poll. Polls with long keys thus use up more of the member's
+     * limit on waiting polls.
      */
     private static final int BYTES_PER_PLACE = 512;
 

@@ -43,8 +43,8 @@ public final class LongPollSender {
     static final int ROUND_PLACES = 256;
 
     /**
-     * The amount by which this process's limit on long polls in flight exceeds a member's limit on waiting polls. A
-     * poll that contains long keys counts as several polls.
+     * How many more long polls this process may have in flight than a member is willing to keep waiting. A poll that
+     * contains long keys counts as several polls.
      */
     static final int SPARE_PLACES = 768;
 

@@ -27,8 +27,8 @@ public final class StoreCallbackScheduler implements AutoCloseable {
     private static final long SWEEP_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /**
-     * The number of periodic checks (sweeps) for which a request may stay pending after its timeout before it is
-     * failed. Sweeps are counted instead of elapsed time, so that a pause of the process does not fail requests.
+     * How long a request may stay pending after its timeout before this scheduler fails it, counted in periodic checks
+     * (sweeps). Counting sweeps instead of time keeps a pause of the process from failing requests.
      */
     private static final int MAX_OVERDUE_SWEEPS = 8;
 
@@ -106,8 +106,8 @@ public final class StoreCallbackScheduler implements AutoCloseable {
     }
 
     /**
-     * Runs a callback when a request to the Raft member or client completes. If the request is still pending well after
-     * its timeout, which means an error in the member or client, this method fails it with an unknown outcome.
+     * Runs a callback when a request to the Raft member or client completes. An internal error in the member or client
+     * can leave the request pending well after its timeout. This method then fails it with an unknown outcome.
      */
     <T> void whenAnswered(
             CompletableFuture<T> request,

@@ -10,9 +10,9 @@ import dev.coracle.RaftException;
  */
 public enum StoreErrorMessagePrefix {
     /**
-     * The refusal for a request that arrives before the state machine has its cluster ID. Clients of all versions retry
-     * after this refusal. The leader therefore also uses it in other situations in which a client should retry a write
-     * later.
+     * The prefix of the error that says that the store is still starting, because its state machine has no cluster ID
+     * yet. Clients of all versions retry after this error, so the leader also uses it whenever a client should retry a
+     * write later.
      */
     STARTING("the store is starting"),
 

@@ -217,8 +217,8 @@ public final class StoreRequestSender {
 
     /**
      * Fails a request because the store has not started. If the local member is still waiting for other initial
-     * members, the error message names them. The message is obtained by requesting the member's status, which fails
-     * with it.
+     * members, the error message names them. That message is taken from a status request to the member, which fails for
+     * the same reason.
      */
     private void failAsNotStarted(CompletableFuture<StoreResponse> outcome) {
         CompletableFuture<?> status = cluster.member()

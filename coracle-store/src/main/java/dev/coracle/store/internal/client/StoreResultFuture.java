@@ -53,9 +53,9 @@ public final class StoreResultFuture<T> extends CompletableFuture<T> {
     }
 
     /**
-     * Returns the internal future that holds the result or failure. If the internal future is complete and no callbacks
-     * are waiting, first completes this future too. That is needed for the inherited methods that cannot be overridden,
-     * which look only at this future.
+     * Returns the internal future that holds the result or failure. If that outcome is known and no callbacks are
+     * waiting, first completes this outer future too, because some inherited methods cannot be overridden and see only
+     * the outer future.
      */
     private CompletableFuture<T> observed() {
         if (outcome.isDone() && !super.isDone() && getNumberOfDependents() == 0) {
@@ -135,7 +135,10 @@ public final class StoreResultFuture<T> extends CompletableFuture<T> {
         return observed().getNow(valueIfAbsent);
     }
 
-    /** Overrides a Java 19 method. NB: {@code state()} cannot be overridden, since Java 17 lacks its return type. */
+    /**
+     * Returns this future's result without waiting. On Java 19 and later, this overrides {@code Future.resultNow}. The
+     * related {@code state()} cannot be overridden, because Java 17 lacks its return type.
+     */
     public T resultNow() {
         if (!isDone() || isCompletedExceptionally()) {
             throw new IllegalStateException("the future has no result");

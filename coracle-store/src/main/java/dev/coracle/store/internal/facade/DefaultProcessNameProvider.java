@@ -21,7 +21,8 @@ public final class DefaultProcessNameProvider {
 
     private static String host() {
         try {
-            // Prefer the file, because the JDK also does a DNS lookup, which may take seconds or fail.
+            // Prefer reading the host name from Linux's file, because asking the JDK involves a DNS lookup, which may
+            // take seconds or fail.
             return Files.isReadable(LINUX_HOST_NAME)
                     ? Files.readString(LINUX_HOST_NAME).strip()
                     : InetAddress.getLocalHost().getHostName();

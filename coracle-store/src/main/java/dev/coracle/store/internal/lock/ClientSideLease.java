@@ -31,7 +31,10 @@ final class ClientSideLease {
     private final Clock clock;
     private final long validNanos;
 
-    /** The time at which the lease becomes invalid. It is never extended once it has passed. */
+    /**
+     * The time at which this process stops regarding the lease as valid. Once this time has passed, no renewal can
+     * extend it.
+     */
     private long validUntilNanos;
 
     /** The reason why the lease was abandoned, or null if it has not been. */

@@ -36,7 +36,10 @@ public final class LeaseKeeper {
      */
     private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** The maximum timeout of a renewal, which limits how many renewals can be pending. */
+    /**
+     * The upper limit on the timeout of a lease renewal, which is otherwise half the lease's TTL. Further renewals are
+     * sent while earlier ones are unanswered, so a longer timeout would let too many pile up.
+     */
     private static final Duration MAX_RENEWAL_TIMEOUT = Duration.ofSeconds(30);
 
     private final StoreRequestSender requests;
@@ -46,7 +49,7 @@ public final class LeaseKeeper {
     private final Duration ttl;
     private final String processName;
 
-    /** The most recent lease, whose grant may still be pending. */
+    /** The future of this process's most recently requested lease. The cluster may not have granted the lease yet. */
     private @Nullable CompletableFuture<ClientSideLease> newest;
 
     private boolean closed;
@@ -168,8 +171,8 @@ public final class LeaseKeeper {
                 // successful response postpones the next renewal again.
                 nextNanos = nowNanos + Math.min(ttl.toNanos() / TICKS_PER_TTL * 3 / 2, MAX_PAUSE_NANOS);
             }
-            // Verify the held locks in a separate task, so that an exception there cannot stop the lease renewals. The
-            // exception is ignored, because the next tick verifies the locks again.
+            // Check that this process still holds its locks. Use a separate task, so that an exception there cannot
+            // stop the lease renewals. The exception is ignored, because the next tick verifies the locks again.
             scheduler.schedule(this::tendHolds, 0, thrown -> {});
             long delayNanos = Math.min(leftNanos, Math.min(ttl.toNanos() / TICKS_PER_TTL, MAX_PAUSE_NANOS));
             scheduler.schedule(this::tick, unanswered.isEmpty() ? delayNanos : Math.min(delayNanos, RETRY_NANOS));

@@ -279,8 +279,9 @@ final class LockAcquisition {
                     if (failure != null) {
                         retryOrFail(failure, () -> awaitTurn(claim, createRevision));
                     } else if (turn == StoreResponse.Turn.FIRST) {
-                        // For a semaphore (movesKey() is true), do not wake this process's other waiters yet. They
-                        // cannot proceed until this waiter, which is now first in the queue, has granted them permits.
+                        // For a semaphore (movesKey() is true), do not wake this process's other waiters yet. This
+                        // waiter is now first in the queue, so it is the one that hands out permits, and the others
+                        // cannot proceed until it has done so.
                         leaveQueue(claim, createRevision, !claim.movesKey());
                     } else if (turn == StoreResponse.Turn.GONE && claim.movesKey()) {
                         leaveQueue(claim, createRevision, true);
@@ -308,9 +309,9 @@ final class LockAcquisition {
     }
 
     /**
-     * Wakes each local waiter that no conflicting key precedes in the lock's queue, such as readers ahead of the first
-     * writer, so that they poll the cluster concurrently. If reading the oldest conflicting key fails, this method
-     * wakes nobody, and the waiters poll one after another instead.
+     * Wakes this process's waiters that may share the lock, such as the readers ahead of the first writer, so that they
+     * poll the cluster concurrently. They are found by reading the oldest conflicting key in the lock's queue. If that
+     * read fails, nobody is woken, and the waiters poll one after another instead.
      */
     private void wakeGroup() {
         scheduler.whenDone(

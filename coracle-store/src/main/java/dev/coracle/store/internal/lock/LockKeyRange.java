@@ -137,8 +137,8 @@ record LockKeyRange(Kind kind, String name, Span span) {
     }
 
     /**
-     * Returns a transaction that reads the keys from which {@link #holder} decides whether the owner of a fencing token
-     * holds the lock. The transaction reads at most three keys, however many clients are waiting.
+     * Returns a transaction that reads the keys needed to check whether a fencing token belongs to a current holder of
+     * the lock; see {@link #holder}. It reads at most three keys, however many clients are waiting.
      */
     Op.Txn readHolder(long token) {
         Op.Get own = new Op.Get(

@@ -34,8 +34,8 @@ final class LockOwnerInfoPublisher {
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * The maximum number of keys with lock acquisition times that one transaction writes. A transaction can have 128
-     * operations, and one is reserved for the key that stores the process's name.
+     * The maximum number of keys per transaction when this process publishes the times at which it acquired its locks.
+     * A transaction can have 128 operations, and one is reserved for the key that stores the process's name.
      */
     private static final int MAX_GROUPS = 127;
 
@@ -60,8 +60,8 @@ final class LockOwnerInfoPublisher {
     private volatile boolean erased;
 
     /**
-     * The fencing tokens whose acquisition times have been written, grouped by the key that stores them. No locking is
-     * needed, because only one write is in progress at a time.
+     * The locks whose acquisition times have been published, identified by fencing token and grouped by the store key
+     * that lists them. No locking is needed, because only one write is in progress at a time.
      */
     private final Map<Long, Set<Long>> written = new TreeMap<>();
 

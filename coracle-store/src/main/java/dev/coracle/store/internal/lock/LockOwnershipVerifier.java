@@ -27,8 +27,8 @@ final class LockOwnershipVerifier {
     private static final String UNINFORMED = "this process has learned nothing current from the store for a TTL";
 
     /**
-     * The maximum number of lock keys per read. This is one less than a transaction's limit, because each read also
-     * includes the key that stores the process's name.
+     * The maximum number of lock keys per read. This is one less than the maximum number of operations in a
+     * transaction, because each read also includes the key that stores the process's name.
      */
     private static final int KEYS_PER_READ = 127;
 

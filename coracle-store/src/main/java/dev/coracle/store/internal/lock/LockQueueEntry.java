@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class LockQueueEntry {
     final ClientSideLease lease;
 
-    /** The key that represents this entry in the store while it holds the lock. */
+    /** The store key that represents this queue entry once it has acquired the lock. */
     final ByteString key;
 
     /** The key that is stored while waiting for the lock. It differs from {@link #key} only for a semaphore. */
@@ -44,8 +44,9 @@ final class LockQueueEntry {
     private final LockRequestThrottle deletes;
 
     /**
-     * Completes with whether this entry's key was written to the store. If the write's outcome is unknown, this future
-     * completes with false only after the lease has been abandoned, so that a late write expires with the lease.
+     * Completes with true if this entry's key was written to the store, and with false otherwise. If the write's
+     * outcome is unknown, this future completes with false only after the lease has been abandoned, so that a late
+     * write expires with the lease.
      */
     private final CompletableFuture<Boolean> placed = new CompletableFuture<>();
 

@@ -98,7 +98,8 @@ final class QueueBasedLeaderElection implements Election {
     /**
      * Runs the task, and interrupts it if the leadership is lost. That interrupt is cleared before this method returns.
      */
-    @SuppressWarnings("InterruptedInCatchBlock") // The interrupt flag is cleared only if the exception is rethrown.
+    // Calling Thread.interrupted() loses no interrupt here, because the exception is rethrown if the flag was set.
+    @SuppressWarnings("InterruptedInCatchBlock")
     private static void runInterruptibly(AcquiredLockHandle hold, Task task) throws InterruptedException {
         Interrupter interrupter = new Interrupter();
         boolean taken = false;

@@ -33,15 +33,15 @@ import java.util.function.Consumer;
  */
 final class SemaphoreGrantPolicy implements LockGrantPolicy {
     /**
-     * The value that a waiter stores under its key to say that another waiter may grant it a permit. The other waiter
-     * does so by replacing that key with a holder's key. Older versions store an empty value instead, because they
-     * would mistake the replacement for losing their place in the queue.
+     * The value with which a waiter allows other waiters to grant it a permit, by replacing its waiting key with a
+     * holder's key. Older versions store an empty value instead, because they would mistake the replacement for losing
+     * their place in the queue.
      */
     static final ByteString EXCHANGEABLE = ByteString.copyFromUtf8("1");
 
     /**
-     * The maximum number of waiters to which the first waiter in the queue grants permits, including itself. The waiter
-     * that becomes first afterward grants any remaining permits.
+     * The maximum number of permits that the first waiter in the queue hands out, to itself and to the waiters behind
+     * it. If more permits are free, the next waiter to reach the front hands them out.
      */
     private static final int MAX_GROUP = 256;
 
@@ -49,12 +49,15 @@ final class SemaphoreGrantPolicy implements LockGrantPolicy {
     private final StoreRequestSender requests;
 
     /**
-     * The range of all store keys with this semaphore's name. Each key also contains the number of permits that its
-     * creator assumes, and this range covers every such number.
+     * The range of all store keys for semaphores with this name, whatever number of permits they were configured with.
+     * That number is part of each key.
      */
     private final Span named;
 
-    /** The range of this semaphore's store keys whose creators assume the same number of permits as this instance. */
+    /**
+     * The range of store keys for the holders and waiters that configured this semaphore with the same number of
+     * permits as this instance.
+     */
     private final Span agreeing;
 
     private final Span holders;

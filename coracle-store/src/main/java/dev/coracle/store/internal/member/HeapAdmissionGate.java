@@ -20,8 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class HeapAdmissionGate {
     /**
-     * The number of heap bytes that the leader lets writes use in total before it has asked every member for its heap
-     * size.
+     * The total heap cost of the writes that the leader may admit before it has asked every member for its heap size.
      */
     private static final long UNASKED_BYTES = 16 << 20;
 
@@ -196,9 +195,9 @@ final class HeapAdmissionGate {
     }
 
     /**
-     * Stops counting the heap usage of old commands as {@code pending}. {@code mark} is a value that
-     * {@link #admitted()} returned earlier. The caller guarantees that every command admitted before then has been
-     * applied or will never be.
+     * Releases the heap that is still reserved for old commands in {@code pending}. {@code mark} is an earlier result
+     * of {@link #admitted()}. The caller guarantees that each command admitted up to that point has either been applied
+     * or been lost.
      */
     synchronized void settle(long mark) {
         pending = Math.min(pending, admitted - mark);

@@ -35,7 +35,7 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone, bool
     /** In a single-member cluster, the store's state may use at most half of the heap plus this number of bytes. */
     private static final long ALONE_EXTRA_BYTES = 36 << 20;
 
-    /** The number of heap bytes that the event for a deleted key occupies until the history is compacted. */
+    /** The heap usage of one key deletion event, in bytes. The event stays in memory until the history is compacted. */
     private static final long DELETION_BYTES = 136;
 
     /**
@@ -68,8 +68,8 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone, bool
     }
 
     /**
-     * Returns the number of heap bytes that the keys and leases leave available for the revision history and for writes
-     * in flight.
+     * Returns how many heap bytes remain for the revision history and for writes in flight, after subtracting the keys
+     * and leases.
      */
     long historyBytes(StoreState state) {
         return Math.max(stateBytes() - usedBytes(state), leastHistoryBytes());

@@ -34,8 +34,8 @@ final class KeyChangeWaiters {
         private final Listener listener;
 
         /**
-         * The ID of this wait's first key range in the interval tree {@code bySpan}. The wait's other key ranges have
-         * consecutive IDs after this one.
+         * The ID under which the first awaited key range is stored in the interval tree {@code bySpan}. Further key
+         * ranges have the following IDs.
          */
         private final long firstId;
 
@@ -54,8 +54,8 @@ final class KeyChangeWaiters {
     private long nextId;
 
     /**
-     * The latest store state that this object has processed. Every query that was waiting for one of its changes has
-     * already been woken.
+     * The latest store state that this object has processed. All queries that were waiting for a change up to this
+     * state have been woken.
      */
     private StoreState state;
 

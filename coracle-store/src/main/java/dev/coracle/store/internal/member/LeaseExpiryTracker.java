@@ -51,10 +51,10 @@ final class LeaseExpiryTracker {
      * first, so that the expiry of many ordinary keys does not delay the release of a lock.
      */
     private enum Rank {
-        /** A lease that a client has used to hold a lock or to wait for one. */
+        /** The priority of a lease that a client has used to hold a lock or to wait for one. */
         HOLDER,
         GRANTED,
-        /** A lease that was created implicitly for one key, by a put with a TTL. */
+        /** The priority of a lease that a put with a TTL has created implicitly for one key. */
         ENTRY
     }
 

@@ -69,7 +69,8 @@ final class LocalQueryRouter {
         this.world = world;
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // Safe: the inner future is chained into the returned one.
+    // No failure is lost by ignoring the inner future, because its outcome is passed on to the returned future.
+    @SuppressWarnings("FutureReturnValueIgnored")
     CompletableFuture<StoreResponse> ask(Request.Question question, Duration timeout) {
         if (behind) {
             return raft.query(question, timeout);

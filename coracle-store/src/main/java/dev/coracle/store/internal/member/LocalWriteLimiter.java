@@ -26,7 +26,7 @@ final class LocalWriteLimiter {
 
     /**
      * Sends one attempt of a write. If the writes in flight already use too much heap, fails the attempt instead, with
-     * the retryable error that a leader uses in that case.
+     * the same retryable error that the leader would return.
      */
     CompletableFuture<StoreResponse> pace(
             Request request, StoreState state, Supplier<CompletableFuture<StoreResponse>> send) {

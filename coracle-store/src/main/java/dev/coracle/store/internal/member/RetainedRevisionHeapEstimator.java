@@ -19,7 +19,7 @@ final class RetainedRevisionHeapEstimator {
     /** The state that is being written to a snapshot, or null. A member writes only one snapshot at a time. */
     private volatile @Nullable StoreState pinned;
 
-    /** The revision at which the store's history began before the most recent compaction. */
+    /** The oldest revision in the store's history before the most recent compaction. */
     private volatile long dropped;
 
     RetainedRevisionHeapEstimator(LocalWatchEventFeed feed) {

@@ -169,9 +169,9 @@ public final class StoreQueryHandler {
     }
 
     /**
-     * Returns how many revisions without a matching event a watch may skip before it is sent an empty reply, which
-     * advances its cursor. If the history has ever been compacted, the result is at most a quarter of the history's
-     * length. This keeps the next compaction from dropping the revision at the cursor.
+     * Returns the number of consecutive revisions without a matching event after which a watch gets an empty reply,
+     * just to advance its cursor. If the history has ever been compacted, the result is at most a quarter of the
+     * history's length. This keeps the next compaction from dropping the revision at the cursor.
      */
     private static long farRevisions(RevisionHistory history) {
         return history.compacted() == 0

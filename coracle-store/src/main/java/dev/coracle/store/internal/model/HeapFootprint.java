@@ -29,7 +29,7 @@ public record HeapFootprint(long narrow, long wide, long padding) {
     private static final HeapFootprint LEASE_NODE = objects(40, 56);
 
     /**
-     * One entry's share of the heap that a {@link KeyTree}'s nodes use. It assumes the worst case, in which every node
+     * The heap usage of a {@link KeyTree}'s nodes, per entry. The estimate assumes the worst case, in which every node
      * has the minimum number of entries.
      */
     private static final HeapFootprint PLACE = objects(28, 38);
@@ -149,8 +149,8 @@ public record HeapFootprint(long narrow, long wide, long padding) {
 
     /**
      * Returns the heap usage of the nodes that the immutable key tree copies when the events are applied. The history
-     * retains only one version of the tree per group of events. Only the last copy of a node within a group stays on
-     * the heap, so its size is divided among the group's events.
+     * keeps a version of the tree only every few events. Of the copies that those events make of one node, only the
+     * last stays on the heap, so its size is divided among them.
      */
     private static HeapFootprint ofPaths(List<Event> events, int keys) {
         long sharing = Math.max(events.size(), RevisionHistory.EVENTS_PER_DERIVED_TREE);

@@ -18,7 +18,7 @@ final class KeyTree {
     private static final int MAX_ITEMS = 32;
     private static final int MIN_ITEMS = 8;
 
-    /** For each entry or child node of this node, the lowest key that it contains, in ascending order. */
+    /** The lowest key of each of this node's entries or children, in ascending order. */
     private final byte[][] keys;
 
     /** Data that speeds up searching in {@link #keys}; see {@link KeyTreeSearchHints}. */

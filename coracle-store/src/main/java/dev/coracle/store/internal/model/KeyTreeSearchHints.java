@@ -77,8 +77,8 @@ final class KeyTreeSearchHints {
     }
 
     /**
-     * Returns the eight bytes of a key after the prefix, padded with zeros, so that a lower hint always means a lower
-     * key.
+     * Returns a key's search hint: the eight bytes that follow the common prefix of the node's keys, padded with zeros.
+     * A lower hint always means a lower key.
      */
     private static long hintOf(byte[] key, int prefix) {
         long hint = 0;

@@ -27,7 +27,7 @@ public final class ReadAndConditionExecutor {
     /** The maximum number of keys that one request may examine. */
     private static final long MAX_VISITS = 2_000_000;
 
-    /** The number of compared value bytes that count as one key toward a request's limit on examined keys. */
+    /** Comparing this many bytes of values counts as examining one key, toward a request's limit on examined keys. */
     private static final int BYTES_PER_VISIT = 256;
 
     /** An upper bound on an entry's size in a reply, excluding its key and value. */

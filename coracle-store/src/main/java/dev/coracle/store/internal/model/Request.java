@@ -38,8 +38,8 @@ public sealed interface Request {
     record Age(List<Aging> leases) implements Command {}
 
     /**
-     * The time that has elapsed for one lease, measured on a member since that member applied the most recent command
-     * for the lease.
+     * The time to subtract from one lease. A member measures it from the moment at which it applied the lease's most
+     * recent command.
      *
      * @param stamp the log index of that command. If a newer command has been applied to the lease since, the elapsed
      *     time is ignored

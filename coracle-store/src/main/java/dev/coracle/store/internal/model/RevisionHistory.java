@@ -26,8 +26,8 @@ public final class RevisionHistory {
     private static final int EVENT_OVERHEAD_BYTES = 600;
 
     /**
-     * The number of events between two revisions that permanently store their tree of keys and values. The trees of the
-     * other revisions are rebuilt on demand.
+     * The interval, in events, at which the history permanently stores a revision's tree of keys and values. The trees
+     * of the other revisions are rebuilt on demand.
      */
     private static final int EVENTS_PER_KEPT_TREE = 4096;
 
@@ -116,7 +116,9 @@ public final class RevisionHistory {
 
     private final Keyspace newestKeys;
 
-    /** The number of events since the last revision that stored its tree of keys and values when it was appended. */
+    /**
+     * The number of events that have been appended since the history last stored a revision's tree of keys and values.
+     */
     private final int eventsSinceTree;
 
     private RevisionHistory(
@@ -180,8 +182,8 @@ public final class RevisionHistory {
     }
 
     /**
-     * Returns the lowest revision to compact to so that the revisions after it use at most {@code maxBytes} of heap.
-     * The result is always higher than the oldest revision, unless the history has only one.
+     * Returns the target revision for a compaction: the lowest revision whose successors together use at most
+     * {@code maxBytes} of heap. The result is always higher than the oldest revision, unless the history has only one.
      */
     public long firstWithin(long maxBytes, Heap heap) {
         return firstFrom(
@@ -409,7 +411,7 @@ public final class RevisionHistory {
         if (start == 0) {
             return new RevisionHistory(copy, first, 0, oldest, newest, compacted, newestKeys, eventsSinceTree);
         }
-        // Remove the replaced old values from the events of the oldest revision. Clients never see those values, and
+        // Remove the keys' previous values from the events of the oldest revision. Clients never see those values, and
         // they may take as much memory as the whole store.
         List<Event> events =
                 copy[0].events().stream().map(Event::withoutPrevious).toList();

@@ -143,7 +143,7 @@ public final class StoreCommandApplier {
         RevisionHistory history = state.history();
         if (state.clusterId() != 0 && state.clusterId() != clusterId) {
             // The store was restored into a new cluster. Advance the revision to the current time in microseconds, so
-            // that it exceeds all revisions of the old cluster, which created fewer than a million per second.
+            // that it exceeds all revisions of the old cluster, which created less than one revision per microsecond.
             long micros = entry.time().map(time -> time.toEpochMilli() * 1000).orElse(0L);
             history = RevisionHistory.of(Math.max(micros, state.revision() + 1), true, state.keys(), List.of());
         }

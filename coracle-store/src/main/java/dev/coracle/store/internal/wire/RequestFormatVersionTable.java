@@ -19,8 +19,8 @@ import static dev.coracle.store.internal.wire.StoreRequestSchema.Field.value;
  */
 final class RequestFormatVersionTable {
     /**
-     * The format level (format version) of the first Coracle release that included the store (86047c16). Every member
-     * supports this level, so its commands can always be sent.
+     * The format level (format version) of the first Coracle release that included the store (commit 86047c16). Every
+     * member supports this level, so its commands can always be sent.
      */
     static final int FIRST = 3;
 

@@ -242,8 +242,8 @@ public final class StoreSnapshotFormat {
         List<Event> first = new ArrayList<>();
         for (int i = in.readInt(); i > 0; i--) {
             KeyValue entry = readEntry(in);
-            // To save memory, let the event reuse the keyspace's KeyValue object. The keyspace has no object for a
-            // deleted key (version 0).
+            // To save memory, let the event share its KeyValue object with the restored keys. This is impossible for a
+            // deletion (version 0), because the key is no longer there.
             first.add(new Event(
                     entry.version() == 0 ? entry : Objects.requireNonNullElse(keys.get(entry.key()), entry), null));
         }
