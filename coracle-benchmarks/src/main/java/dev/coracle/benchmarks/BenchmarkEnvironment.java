@@ -12,8 +12,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Owns the directory and the nodes of one benchmark run. Closing the session stops the nodes and deletes the directory.
- * If the JVM shuts down first, a shutdown hook stops the nodes. The run then fails, and closes this session.
+ * Owns the directory and the nodes of one benchmark run. Closing this object stops the nodes and deletes the directory.
+ * If the JVM shuts down first, a shutdown hook stops the nodes. The run then fails, and closes this object.
  */
 public final class BenchmarkEnvironment implements AutoCloseable {
     private static final int CLOSE_SECONDS = 20;

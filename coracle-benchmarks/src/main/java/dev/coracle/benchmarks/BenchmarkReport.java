@@ -30,7 +30,8 @@ record BenchmarkReport(
         List<ThroughputAndLatencyResult> measurements) {
     private static final String HEAD = "%9s %12s %9s %9s %9s %10s %12s %11s %9s %9s %10s%n";
 
-    @SuppressWarnings("InlineFormatString") // Kept next to HEAD, whose column widths it must match.
+    // The format of a table row. Its column widths must match those of the header, HEAD.
+    @SuppressWarnings("InlineFormatString")
     private static final String ROW = "%,9d %,12.0f %,9.0f %,9.0f %,9.0f %,10.1f %,12.0f %,11.0f %,9.0f %9.2f %10.2f%n";
 
     /** Prints the benchmark's setup and the table's header. */

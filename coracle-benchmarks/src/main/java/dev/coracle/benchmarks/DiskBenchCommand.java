@@ -37,8 +37,8 @@ final class DiskBenchCommand implements Callable<Integer> {
     private static final int RESTARTS = 3;
 
     /**
-     * The size of the log after the last snapshot. It is half the snapshot threshold, which is what a restart finds on
-     * average.
+     * The amount of log, in megabytes, that follows the last snapshot. It is half the amount that triggers a snapshot,
+     * which is what an average restart has to replay.
      */
     private static final int TAIL_MEGABYTES = 32;
 

@@ -57,7 +57,7 @@ final class DiskBenchmarkProcess implements StorageObserver {
         TAIL,
         /** Returns the last applied index. */
         APPLIED,
-        /** Returns the nanoseconds since the member stored the last snapshot that it received. */
+        /** Returns the nanoseconds that have passed since the member last stored a received snapshot. */
         SINCE_TRANSFER,
         /** Returns the number of snapshots that the member has received. */
         TRANSFERS,

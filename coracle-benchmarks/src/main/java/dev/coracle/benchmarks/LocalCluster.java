@@ -43,7 +43,7 @@ public final class LocalCluster implements AutoCloseable {
                         : builder.join(members.get(0).raftAddress()).start());
     }
 
-    /** The members in the order of their start. */
+    /** Returns the members in the order in which they were started. */
     List<Raft<byte[], @Nullable Void, CountingStateMachine>> members() {
         return members;
     }

@@ -38,8 +38,8 @@ final class WalAppendBenchmark implements AutoCloseable {
     static final int ENTRY_BYTES = 128;
 
     /**
-     * The approximate size of a log segment's header. The baseline's plain file writes start at this offset, so that
-     * they cross page boundaries where the log's writes do.
+     * The approximate size of a log segment's header. The benchmark compares the log with plain file writes. Those
+     * writes start at this offset, so that both cross page boundaries at the same points.
      */
     private static final int HEAD_BYTES = 104;
 

@@ -27,8 +27,7 @@ record WalBenchmarkReport(
         List<WalAppendBenchmark.Result> appends,
         List<WalReplayBenchmark.Result> replays) {
     /**
-     * The performance target for appends: the log must reach at least this fraction of the rate of a baseline that
-     * writes without the log.
+     * The performance target for appends: the log must reach at least this fraction of the rate of plain file writes.
      */
     private static final double APPEND_RATIO = 0.9;
 

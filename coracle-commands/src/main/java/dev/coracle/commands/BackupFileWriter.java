@@ -77,7 +77,7 @@ final class BackupFileWriter {
         }
     }
 
-    @SuppressWarnings("SystemConsoleNull") // Before Java 22, a null console means there is no terminal.
+    @SuppressWarnings("SystemConsoleNull") // Before Java 22, System.console() returns null if there is no terminal.
     private static boolean isTerminal() {
         Console console = System.console();
         try {

@@ -110,9 +110,9 @@ final class ClusterStatusFormatter {
     }
 
     /**
-     * Returns whether to print how much of a memory limit is used. Many groups have limits for pending events and
-     * messages, for received messages, for timers and for idempotency keys. To keep the output short, those limits are printed only if more
-     * than 1% is used. All other limits are always printed.
+     * Returns whether to print the usage of a memory limit. To keep the output short, the limits that many groups have
+     * are printed only if more than 1% is used. Those are the limits on pending events and messages, received messages,
+     * timers and idempotency keys.
      */
     private static boolean isWorthALine(Usage usage) {
         return usage.usedBytes() > usage.limitBytes() / 100

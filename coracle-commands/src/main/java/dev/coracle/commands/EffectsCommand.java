@@ -90,8 +90,8 @@ final class EffectsCommand extends MembershipCommands.Operation {
                     "--group: name one group or shard, such as accounts/3, since each has its own ids and gaps");
         }
         try (HostClient hosts = cluster.openHosts()) {
-            // Search for messages lost between groups (gaps) first, because each sending group then lists the gaps
-            // found in its status. Ignore a failure, because the rest of the status is still useful.
+            // Search for messages lost between groups (gaps) before fetching the status, which includes the search's
+            // findings. Ignore a failed search, because the rest of the status is still useful.
             hosts.gaps().handle((report, failure) -> report).join();
         }
         return groups.forEach(

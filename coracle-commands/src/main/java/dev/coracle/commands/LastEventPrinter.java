@@ -5,8 +5,8 @@ import java.io.PrintWriter;
 import java.util.function.Consumer;
 
 /**
- * Prints each group's last event that survived a restore or recovery. Unless {@code --publish} was given, first prints
- * a note that no events are published until the operator allows it.
+ * Prints the last surviving event of each group after a restore or recovery. Unless {@code --publish} was given, first
+ * prints a note that publishing is suspended until the operator resumes it.
  */
 final class LastEventPrinter implements Consumer<LastEvent> {
     private final PrintWriter out;

@@ -40,7 +40,7 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
      */
     private final Map<String, String> sources = new LinkedHashMap<>();
 
-    /** Maps each alias of an option to the alias that the user actually used. */
+    /** Maps each of an option's names to the name by which the user set that option. */
     private Map<String, String> usedNames = Map.of();
 
     /**

@@ -44,9 +44,9 @@ public enum Fault {
     RESETS,
     /** One direction of the link between two hosts becomes much slower than all other links. */
     SLOW_LINK,
-    /** For a while, network frames arrive late and out of order. */
+    /** For a while, network messages arrive late and out of order. */
     SLOW_NETWORK,
-    /** For a while, network frames are lost, duplicated, replayed or damaged. */
+    /** For a while, network messages are lost, duplicated, replayed or damaged. */
     BAD_NETWORK,
     /** Messages that were recently sent to a host are delivered again, even if the host has restarted since. */
     REPLAY,

@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
 
-/** A running bank workload: its accounts are open, and its customers are sending requests. */
+/** A running workload of a simulated bank, whose accounts have been opened and whose customers are sending requests. */
 record BankWorkload(Runnable stop, BankWorkload.Audit audit) {
     private static final int IN_FLIGHT = 2;
 

@@ -129,7 +129,7 @@ final class ClusterMemberProcess {
         }
     }
 
-    /** Makes the process's syncs report success without doing anything. */
+    /** Injects a fault that makes the process's fsync calls report success without flushing any data. */
     void lie() throws IOException, ShellException, InterruptedException {
         liar = StraceFaultInjector.attach(
                 process.pid(), "retval=0", folder.resolve("lies-" + (index + 1) + "-" + lives));

@@ -448,8 +448,8 @@ final class ClusterTortureRun implements TortureRun {
     }
 
     /**
-     * Returns the number of entries in a member's map and a hash of those entries, or "none" if the member does not
-     * respond.
+     * Returns the number of entries in a member's key-value map and a hash of those entries, or "none" if the member
+     * does not respond.
      */
     private String state(ClusterMemberProcess member) throws InterruptedException {
         JsonNode digest = web.json(member.process(), "/digest");

@@ -81,7 +81,7 @@ final class RequestHistoryRecorder {
 
     /**
      * Records both the start and the end of a stale read. The start cannot be recorded earlier, because on a
-     * multi-group host only the response tells which replica served the read.
+     * multi-group host the replica that serves the read is unknown until the response arrives.
      *
      * @param life identifies the member and the current run of its process. Within one run, a stale read must never see
      *     older data than an earlier read saw

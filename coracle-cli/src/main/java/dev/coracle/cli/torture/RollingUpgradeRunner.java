@@ -135,8 +135,9 @@ final class RollingUpgradeRunner {
         }
         boolean needsSnapshot = false;
         if (move.fallsBehind()) {
-            // The member may have received more entries after it reported its last index and before it stopped. Add a
-            // margin that exceeds what the clients can write in that time.
+            // Choose a log index that the stopped member cannot have reached. It may have received more entries between
+            // reporting its last index and stopping, so add a margin that exceeds what the clients can write in that
+            // time.
             long needed = last + 2L * CATCH_UP_ENTRIES;
             needsSnapshot = last > 0
                     && await(

@@ -92,8 +92,8 @@ final class StalledClientWorkload implements AutoCloseable {
     }
 
     /**
-     * Checks that each member still serves the large range to a client that does read its responses. Call this method
-     * when all members are available.
+     * Checks that the stalled clients do not block others: each member must still serve a large key range to a client
+     * that reads its responses. Call this method when all members are available.
      */
     Check othersAreServed() {
         List<String> violations = new ArrayList<>();

@@ -105,7 +105,7 @@ final class StoreProcessManager {
 
     /**
      * Returns free loopback addresses. The ports are below the ephemeral range, so that the system cannot assign one to
-     * another socket while its member is down.
+     * another socket while the member that uses it is down.
      */
     private static List<String> freeAddresses(int count) throws IOException {
         InetAddress loopback = InetAddress.getByAddress(new byte[] {127, 0, 0, 1});

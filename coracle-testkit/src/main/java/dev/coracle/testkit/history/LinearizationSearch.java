@@ -65,26 +65,26 @@ final class LinearizationSearch<S extends @Nullable Object, I, O extends @Nullab
     private final int maxConfigurations;
     private final Predicate<S> viable;
     /**
-     * Helps the search detect dead ends. Maps a state of the model to the indexes of the answered operations that need
-     * this state: in any other state, they could not return the output that their clients saw.
+     * Maps each state of the model to the indexes of the operations whose recorded output is possible only in that
+     * state. For example, a read that returned 5 needs the state 5. Used to detect dead ends in the search.
      */
     private final Map<S, int[]> needing = new HashMap<>();
     /**
-     * A cache that maps a state of the model to the operations that can lead to that state. An answered operation is
-     * stored as its index, and an unanswered one as the bitwise complement of its index.
+     * Caches, for each state of the model, the operations that can produce that state. A value {@code i >= 0} stands
+     * for {@code required.get(i)}, and a negative value for {@code options.get(~i)}.
      */
     private final Map<S, int[]> making = new HashMap<>();
     /**
-     * Element i is the earliest call time among the answered operations with index i or higher, ignoring stale reads.
-     * This lets a scan for the operations called before a given time stop early.
+     * Element i is the earliest call time among the operations in {@code required} from index i on, ignoring stale
+     * reads. This lets a scan for the operations called before a given time stop early.
      */
     private final long[] lowestCall;
     /**
-     * A cache for the method {@code mayComeNext}, indexed by the argument of that method. Null marks a result that has
-     * not been computed yet.
+     * Caches the results of the method {@code mayComeNext}, which lists the operations that may be linearized next. The
+     * index is the method's argument. An element is null until it has been computed.
      */
     private final int[] @Nullable [] mayComeNext;
-    /** For each answered operation, whether the operation only reads the state of the model and does not change it. */
+    /** Whether each operation in {@code required} leaves the model's state unchanged. */
     private final boolean[] isRead;
     /**
      * The stale reads of the history, grouped by the replica that answered them. Each inner array holds one replica's
@@ -97,21 +97,22 @@ final class LinearizationSearch<S extends @Nullable Object, I, O extends @Nullab
      */
     private final long[][] lowestReadCall;
     /**
-     * For each unanswered operation, the index of the previous unanswered operation with an equal input, or -1 if there
-     * is none. Such operations are interchangeable, so the search tries them only in the order of their calls.
+     * For each operation that got no response, the index of the previous such operation with an equal input, or -1 if
+     * there is none. Such operations are interchangeable, so the search tries them only in the order of their calls.
      */
     private final int[] previousWithEqualInput;
 
     private final Map<LinearizationSearchState<S>, LinearizationSearchState<S>> visited = new LinkedHashMap<>();
     /**
-     * The search's work queues. They hold partial linearizations that still have to be extended with an answered
-     * operation. Queue i holds those whose first missing answered operation has index i.
+     * The search's work queues of partial linearizations. The search tries to extend each one with an operation from
+     * {@code required}, the operations that got a response. The list is indexed by progress: a linearization in queue i
+     * contains the first i of those operations, but not the next one.
      */
     private final List<ArrayDeque<LinearizationSearchState<S>>> waiting = new ArrayList<>();
     /**
-     * The partial linearizations that still have to be extended with an unanswered operation. They move here from
-     * {@link #waiting} once all answered operations have been tried. Queue i holds those whose first missing answered
-     * operation has index i.
+     * The search's lower-priority work queues, indexed like {@link #waiting}. A partial linearization moves here after
+     * the search has tried to extend it with the operations that got a response. The search then tries the operations
+     * that got no response.
      */
     private final List<ArrayDeque<LinearizationSearchState<S>>> waitingForOptional = new ArrayList<>();
 
@@ -248,10 +249,9 @@ final class LinearizationSearch<S extends @Nullable Object, I, O extends @Nullab
     }
 
     /**
-     * Expands the search node {@code from}, by trying to append one more operation to its partial linearization. Each
-     * node is expanded in up to three calls, and is queued again between them. The first call tries the earliest-ending
-     * answered operation that is not linearized yet. The second tries the other answered operations, and the third
-     * tries the unanswered ones.
+     * Tries to extend the partial linearization {@code from} by one operation. This method is called up to three times
+     * for each linearization. The first call tries the remaining operation that returned earliest. The second tries the
+     * other operations that returned, and the third tries those that never returned.
      */
     private void follow(LinearizationSearchState<S> from) {
         int stage = from.stage++;
@@ -320,9 +320,9 @@ final class LinearizationSearch<S extends @Nullable Object, I, O extends @Nullab
     }
 
     /**
-     * Returns whether {@code effects} contains the index of an operation that is still available: one that is not
-     * {@code placed}, and is not yet linearized in the search node {@code from}. The scan runs backwards, because a
-     * match is most likely at the end.
+     * Returns whether any operation in {@code effects}, other than {@code placed}, is still missing from the partial
+     * linearization {@code from}. Operations are given by index. The scan runs backwards, because a match is most
+     * likely at the end.
      */
     private boolean hasAnother(int[] effects, LinearizationSearchState<S> from, int placed) {
         for (int at = effects.length - 1; at >= 0; at--) {
@@ -359,8 +359,8 @@ final class LinearizationSearch<S extends @Nullable Object, I, O extends @Nullab
             }
         }
         found.earlierEqual = earlierEqual;
-        // Make the new node the head of the linked list of equal nodes. Only the map's value matters as the head: if
-        // the map already has an equal key, put() keeps the old key and replaces just the value.
+        // Equal search nodes form a linked list, whose head is the map's value. Make the new node the head. It does not
+        // matter that put() keeps the old key.
         visited.put(found, found);
         configurations++;
         waiting.get(found.rank).add(found);
@@ -371,9 +371,11 @@ final class LinearizationSearch<S extends @Nullable Object, I, O extends @Nullab
     }
 
     /**
-     * Returns the indexes of the answered operations that may be linearized next without violating real-time order.
-     * {@code rank} is the index of the remaining answered operation that ended first. The result has the operations
-     * that were called before that one ended, except for stale reads.
+     * Returns the indexes of the operations that may be linearized next without violating real-time order. These are
+     * the operations that were called by the time the earliest remaining one returned. Stale reads and operations
+     * without a response are left out.
+     *
+     * @param rank the index of the remaining operation that returned earliest
      */
     private int[] mayComeNext(int rank) {
         int[] known = mayComeNext[rank];
@@ -516,8 +518,8 @@ final class LinearizationSearch<S extends @Nullable Object, I, O extends @Nullab
     }
 
     /**
-     * Returns the search node that has linearized the longest prefix of the answered operations. Returns null if the
-     * search created no node, which happens if the model rules out every initial state.
+     * Returns the partial linearization that got furthest through the history. Returns null if there is none, which
+     * happens if the model rules out every initial state.
      */
     @Nullable
     LinearizationSearchState<S> furthest() {
@@ -525,8 +527,8 @@ final class LinearizationSearch<S extends @Nullable Object, I, O extends @Nullab
     }
 
     /**
-     * Returns the operations that the search node {@link #furthest} has linearized, in their linearized order. If the
-     * search succeeded, the list is a complete linearization of the history.
+     * Returns the operations of the partial linearization that got furthest through the history, in order. If the
+     * search succeeded, the list is a complete linearization.
      */
     List<OperationWithRetries<I, O>> order() {
         ArrayDeque<LinearizationSearchState<S>> way = new ArrayDeque<>();
@@ -543,16 +545,19 @@ final class LinearizationSearch<S extends @Nullable Object, I, O extends @Nullab
     }
 
     /**
-     * Returns the model states that the search visited on its way to linearizing the answered operations with indexes 0
-     * to {@code rank}. The set is complete only if the search was exhaustive, or if it failed at a later operation.
+     * Returns all model states that the search visited while linearizing a prefix of the history. The set is complete
+     * only if the search was exhaustive, or if it failed after that prefix.
+     *
+     * @param rank the index in {@code required} of the prefix's last operation
      */
     Set<S> statesUntil(int rank) {
         return states(configuration -> configuration.fromRank <= rank);
     }
 
     /**
-     * Returns the possible model states at the point where the answered operations with indexes 0 to {@code rank} have
-     * just all been linearized.
+     * Returns the states that the model can have immediately after a prefix of the history has been linearized.
+     *
+     * @param rank the index in {@code required} of the prefix's last operation
      */
     Set<S> statesAt(int rank) {
         return states(configuration -> configuration.fromRank <= rank && configuration.rank > rank);

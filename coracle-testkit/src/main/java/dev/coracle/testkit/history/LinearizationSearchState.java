@@ -12,19 +12,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class LinearizationSearchState<S extends @Nullable Object> {
     /**
-     * How far this search node has got through the history. The search numbers the answered operations from 0, in the
-     * order of their end times. This is the lowest number of an operation that is not linearized yet.
+     * The number of operations at the start of the history that this search node has linearized without a gap. Only
+     * operations that got a response count, in the order in which they returned.
      */
     final int rank;
     /**
-     * The answered operations with an index above {@link #rank} that this search node has already linearized, as a bit
-     * set. To save memory, the array starts at the word for {@code rank}: bit i of element w stands for the index
-     * {@code (rank / 64 + w) * 64 + i}. Trailing zero elements are cut off.
+     * A bit set of the operations that got a response and are already linearized. All operations with an index below
+     * {@link #rank} are linearized. To save memory, the array starts at the word for {@code rank}: bit i of element w
+     * stands for the index {@code (rank / 64 + w) * 64 + i}. Trailing zero elements are cut off.
      */
     final long[] placed;
     /**
-     * The unanswered operations that this search node has linearized, as a bit set of their indexes. Trailing zero
-     * elements of the array are cut off.
+     * A bit set of the operations that never got a response, but that this search node assumes to have taken effect.
+     * Trailing zero elements of the array are cut off.
      */
     final long[] used;
     /**
@@ -45,8 +45,8 @@ final class LinearizationSearchState<S extends @Nullable Object> {
     private final int hash;
 
     /**
-     * The lowest {@link #rank} among the search nodes that lead directly to this one, or -1 for the initial node. A
-     * node's rank is the index of the first answered operation that it has not linearized.
+     * The least progress that any direct predecessor of this search node had made, or -1 for an initial node. Progress
+     * is measured by {@link #rank}, the length of the history's linearized prefix.
      */
     int fromRank;
     /**

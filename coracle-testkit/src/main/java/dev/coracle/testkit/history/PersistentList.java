@@ -19,8 +19,8 @@ final class PersistentList<V> extends AbstractList<V> {
     private final int size;
     private final int hash;
     /**
-     * Caches the last successful {@link Prefix#fits} test, so that the same elements are not compared again. This list
-     * is a prefix or an extension of the cached one. Null if no test has succeeded.
+     * The last list that this list was found to be a prefix or an extension of, or null. {@link Prefix#fits} caches it
+     * here to avoid comparing the same elements again.
      */
     private @Nullable Prefix<V> fitted;
 

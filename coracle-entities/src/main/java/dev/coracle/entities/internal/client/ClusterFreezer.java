@@ -31,8 +31,8 @@ public record ClusterFreezer(HostClient client) {
         if (types.isEmpty()) {
             throw new IOException("the cluster has no entity types");
         }
-        // If any shard is unfrozen, start a new freeze. That shard may have run commands, so exports from an earlier
-        // freeze are outdated.
+        // Start a new freeze (a pause of all writes) if any shard is not frozen. That shard may have run commands, so
+        // exports from an earlier freeze are outdated.
         if (fencesOf(types).anyMatch(fence -> fence.freeze() == null)) {
             for (Map.Entry<ExportImportRequestSender, List<Status>> type : types.entrySet()) {
                 List<String> others = types.keySet().stream()
@@ -62,8 +62,8 @@ public record ClusterFreezer(HostClient client) {
                 found.add(shards.type() + " is not frozen");
             }
         });
-        // Look twice, because a rejected message can move to the outbox of a shard that the first pass has already
-        // read.
+        // Check all shards twice. A rejected message is returned to its sender, and so may enter the outbox of a shard
+        // that the first pass has already checked.
         for (int pass = 0; pass < 2 && found.isEmpty(); pass++) {
             for (Map.Entry<ExportImportRequestSender, List<Status>> type : types.entrySet()) {
                 addUndelivered(type.getKey(), type.getValue(), found);

@@ -114,8 +114,8 @@ public final class EntityImporter {
     }
 
     /**
-     * Lets shards run commands again after an import was refused because some shard already has data. Affects only the
-     * shards that the import has blocked but not loaded.
+     * Unblocks the shards that this import has blocked but not yet loaded. Called when the import is refused because a
+     * shard already has data.
      */
     private void reopenUnloadedShards() throws IOException {
         List<Status> statuses = shards.statuses();

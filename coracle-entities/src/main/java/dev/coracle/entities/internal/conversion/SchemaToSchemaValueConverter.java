@@ -98,8 +98,8 @@ public final class SchemaToSchemaValueConverter {
     }
 
     /**
-     * Returns true if the reader can correctly decode the writer's bytes without any conversion. Releases older than
-     * version 9 of Coracle's data format support only schema changes for which this is true.
+     * Returns true if the reader can correctly decode the writer's bytes without any conversion. Coracle releases
+     * before data format version 9 cannot convert values, so they support only such schema changes.
      */
     public boolean isPositional() {
         return isPositional;

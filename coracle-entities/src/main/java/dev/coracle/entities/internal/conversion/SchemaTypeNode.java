@@ -22,8 +22,8 @@ public final class SchemaTypeNode {
      * A record's field, a permitted type of a sealed interface, an enum constant, or a container's element type. For an
      * enum constant, {@code type} is the enum.
      *
-     * @param isRemoved whether the application removed this field while it ran on a Coracle release before format level
-     *     9
+     * @param isRemoved whether the application removed this field while it ran on a Coracle release before data format
+     *     version 9
      */
     public record Field(String name, SchemaTypeNode type, List<String> formerNames, boolean isRemoved) {
         public Field(String name, SchemaTypeNode type) {
@@ -155,7 +155,7 @@ public final class SchemaTypeNode {
 
     /**
      * Merges this type with a newer or older version of it. The result describes the values that either version stored
-     * without a schema tag. It uses the names from {@code other} and the wider of any two numeric types, and has the
+     * without a schema ID. It uses the names from {@code other} and the wider of any two numeric types, and has the
      * fields of both versions.
      */
     public SchemaTypeNode extendedBy(SchemaTypeNode other) {

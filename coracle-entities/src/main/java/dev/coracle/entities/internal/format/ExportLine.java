@@ -100,8 +100,8 @@ public sealed interface ExportLine {
     /**
      * The stored outcome of a command that had an idempotency key.
      *
-     * @param commandClass the name of the command's class, or null if the outcome was stored before format level 9. In
-     *     that case the result does not identify its schema
+     * @param commandClass the name of the command's class, or null if the outcome was stored before data format version
+     *     9. In that case the result does not identify its schema
      * @param commandSchema the Base64 schema with which the command was encoded for {@code fingerprint}, or null if
      *     that is the current schema of the command's class
      */

@@ -42,7 +42,7 @@ public record Letter(
         }
     }
 
-    /** Creates a message whose fan-out counter, {@code doublings}, is 0. */
+    /** Creates a message that was not caused by a fan-out of other messages, so its {@code doublings} count is 0. */
     public Letter(
             String to,
             byte[] command,

@@ -63,9 +63,8 @@ public final class RowValueFormats {
             @Nullable Letter letter,
             byte @Nullable [] timerRow) {
         /**
-         * The version of the data format (format level) that introduced the pausing of command classes. Until the
-         * cluster has reached this version, operators cannot pause a command class, and {@link #PAUSED_MILLIS} is not
-         * used.
+         * The data format version that added the pausing of timers and messages by command class. Until the cluster has
+         * reached this version, operators cannot pause a class, and {@link #PAUSED_MILLIS} is not used.
          */
         public static final int PAUSE_LEVEL = 9;
 

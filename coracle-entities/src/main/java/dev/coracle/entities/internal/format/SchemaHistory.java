@@ -24,8 +24,8 @@ public record SchemaHistory(
     public static final Codec<SchemaHistory> CODEC = Codec.records(SchemaHistory.class);
     public static final SchemaHistory NONE = new SchemaHistory(0, false, List.of(), List.of(), List.of(), Map.of());
 
-    // The names under which schemas are recorded ("roles"). Except for STATE, each is a prefix that is followed by the
-    // name of a class, table or task type.
+    // The names ("roles") that identify each kind of value in the schema history. STATE is a complete name. The others
+    // are prefixes, to which the name of a class, table or task type is appended.
     public static final String STATE = "state";
     public static final String REQUEST = "request ";
     public static final String RESULT = "result of ";

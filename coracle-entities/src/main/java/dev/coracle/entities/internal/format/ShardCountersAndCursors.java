@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param counts the row counts that the shard's status reports
  * @param suspicions the paused command classes, each listed at most once
  * @param fence whether the shard is frozen, and the state of its last import. Null if the shard is not frozen and has
- *     had no import, which is always the case below format level 9
+ *     had no import, which is always the case before data format version 9
  */
 public record ShardCountersAndCursors(
         long lastId,
@@ -49,8 +49,10 @@ public record ShardCountersAndCursors(
 
     /**
      * The maximum number of an entity's blocked messages whose sizes are added to {@code takenBytes}. Messages are
-     * blocked while they wait behind a failed message, and only the oldest ones are counted. Release 9e2ff4b3 counts in
-     * the same way. If this rule changed, a leader that runs that release would compute a wrong inbox size.
+     * blocked while they wait behind a failed message, and only the oldest ones are counted.
+     *
+     * <p>Do not change this rule. An earlier Coracle release (commit 9e2ff4b3) uses it too, and a leader running that
+     * release would then compute a wrong inbox size.
      */
     public static final int LINE_PREFIX = 1000;
 
@@ -84,16 +86,16 @@ public record ShardCountersAndCursors(
      * and then runs the marked timer or message at the start of its next batch. If a later leader still finds the
      * marker, that timer or message may have crashed the earlier leader.
      *
-     * @param ifUnfinished the record that a leader running release 9e2ff4b3 stores if it finds this marker
+     * @param ifUnfinished the record that an earlier Coracle release (commit 9e2ff4b3) stores if it finds this marker
      */
     public record Mark(long term, byte[] row, long id, Suspicion ifUnfinished) {}
 
     /**
      * Records that the commands of one class are paused.
      *
-     * <p>Release 9e2ff4b3 also uses this record for a suspicion, which says that a command class may have crashed
-     * leaders. The current version discards suspicions. A pause is encoded as a suspicion with a very high crash count,
-     * so that release 9e2ff4b3 can read automatic pauses.
+     * <p>An earlier Coracle release (commit 9e2ff4b3) also uses this record for a suspicion, which says that a command
+     * class may have crashed leaders. The current version discards suspicions. A pause is encoded as a suspicion with a
+     * very high crash count, so that the earlier release can read automatic pauses.
      *
      * @param endedLeaders for a pause, {@code PAUSED_AUTOMATICALLY} or {@code PAUSED_BY_OPERATOR}; for a suspicion, the
      *     number of crashed leaders
@@ -114,7 +116,7 @@ public record ShardCountersAndCursors(
 
     /**
      * The task counts for one task type, excluding tasks that are set aside (parked). These counts are stored only from
-     * format level 9 on.
+     * data format version 9 on.
      *
      * @param retrying the number of queued tasks that have failed at least once
      */

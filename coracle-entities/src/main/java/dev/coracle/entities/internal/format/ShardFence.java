@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Records whether a shard is frozen (its writes are paused), and the state of its last import. A shard runs no commands
- * while it is frozen or an import is unfinished. This record is stored only at format level 9 and above.
+ * while it is frozen or an import is unfinished. This record is stored only from data format version 9 on.
  */
 public record ShardFence(@Nullable Freeze freeze, @Nullable Import lastImport) {
     public static final ShardFence NONE = new ShardFence(null, null);
@@ -49,7 +49,8 @@ public record ShardFence(@Nullable Freeze freeze, @Nullable Import lastImport) {
     }
 
     /**
-     * Returns true if the shard's current freeze (write pause) is the one recorded in the export file that it imported.
+     * Returns true if this shard's writes are paused because it imported a file that was exported during a write pause
+     * (freeze).
      */
     public boolean hasImportedFreeze() {
         return freeze != null && lastImport != null && lastImport.freezeId == freeze.id;

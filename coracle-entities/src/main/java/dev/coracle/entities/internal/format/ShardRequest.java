@@ -28,8 +28,8 @@ public sealed interface ShardRequest
 
     /**
      * A request that identifies the schema with which the caller will decode the response. Any command or query in the
-     * request carries its own schema in a {@linkplain SchemaTaggedValue tag}. Releases before format level 9 support
-     * neither feature, so requests from or to them have no tag and a {@link #schema} of 0.
+     * request carries its own schema in a {@linkplain SchemaTaggedValue tag}. Releases before data format version 9
+     * support neither feature, so requests from or to them have no tag and a {@link #schema} of 0.
      */
     interface Versioned extends DecidingStateMachine.Downgradable<ShardRequest> {
         /**

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  */
 record CommandFingerprint(byte[] command, ValueSchema schema) {
     /**
-     * Returns the fingerprint of a command that has run. The command is converted to the leader's schema, because the
-     * shard has recorded that schema.
+     * Returns the fingerprint of a command that has run. The command is converted to the leader's schema first, because
+     * the shard stores that schema and can look it up when a retry arrives.
      */
     static CommandFingerprint of(byte[] request, ShardSchemas schemas) {
         CommandFingerprint sent = asSent(request, schemas);
@@ -38,8 +38,8 @@ record CommandFingerprint(byte[] command, ValueSchema schema) {
                     schemas.type.requests().encode(decoded),
                     schemas.own.classOf(decoded).schema());
         } catch (Throwable undecodable) {
-            // Decoding runs the application's constructors and migrations. Nothing that they throw may stop the
-            // replica.
+            // Fall back to the command as it was sent. Decoding runs the application's constructors and migrations, and
+            // their exceptions must not stop the replica.
             return sent;
         }
     }

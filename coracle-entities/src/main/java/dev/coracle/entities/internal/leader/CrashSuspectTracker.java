@@ -38,8 +38,8 @@ final class CrashSuspectTracker {
         int finished;
 
         /**
-         * The last timer or message that ran in this term without crashing the leader. It runs again if the shard had
-         * no capacity for its output, and need not be treated as a possible cause of crashes then.
+         * The last timer or message that ran in this term without crashing the leader, and is therefore known to be
+         * safe. It may have to run again if the shard had no capacity for its output.
          */
         @Nullable
         PendingTimerOrMessage lastTried;
@@ -61,9 +61,9 @@ final class CrashSuspectTracker {
     }
 
     /**
-     * Returns whether this leader must not run any timers or messages yet. If the shard had failed or crash-suspected
-     * ones when this term began, the leader waits until a majority of the voters has a responsive state machine. One of
-     * those timers or messages may have hung the other replicas, and could hang this replica too.
+     * Returns whether this leader must postpone all timers and messages. A timer or message that failed or was left
+     * unfinished before this term may have hung other replicas, and could hang this one too. If there is such an item,
+     * the leader waits until a majority of the voters have responsive state machines.
      */
     boolean holdsAllJobs(DecidingStateMachine.Turn<?, ?> turn) {
         awaitsMajority = awaitsMajority && turn.respondingPart() <= 0.5;

@@ -27,9 +27,9 @@ final class EntityCallRunner {
     private final ShardSchemas schemas;
 
     /**
-     * Whether any request has been answered in the batch of changes that the leader will propose next. If so, the batch
-     * must be proposed even if it changes nothing. The responses may be based on outdated rows, and only the group's
-     * acceptance of the batch proves that they are not.
+     * Whether the leader's next log entry (a batch) has produced a response to any request. If so, the batch must be
+     * proposed even if it changes nothing, because only its acceptance proves that the responses were based on current
+     * data.
      */
     boolean hasAnswered;
 

@@ -44,9 +44,8 @@ final class JobQueueScanCursors {
     boolean isOutage;
 
     /**
-     * Detects that the leader's last proposed batch of changes was rejected. Holds the log index of the shard state
-     * from which that batch was computed, or -1. If the next batch starts from the same index, the last batch was not
-     * applied.
+     * The log index of the shard state from which the leader computed its last proposed batch of changes, or -1. If the
+     * next batch starts from the same index, the last batch was rejected.
      */
     long proposedBasis = -1;
 

@@ -24,8 +24,9 @@ final class MessageFanOutLimit {
     private MessageFanOutLimit() {}
 
     /**
-     * Records in each of a handler's outgoing messages how many times the original message has doubled by fanning out.
-     * Returns false instead if it has doubled too often and too many messages are already waiting in this shard.
+     * Updates the fan-out count of a handler's outgoing messages. The count says how often the number of messages has
+     * doubled since the original message. Returns false instead if the count is too high and too many messages are
+     * already waiting in this shard.
      */
     static boolean maybeExtend(
             PendingTimerOrMessage job, OutgoingEventsAndMessages effects, UncommittedBatchState batch) {

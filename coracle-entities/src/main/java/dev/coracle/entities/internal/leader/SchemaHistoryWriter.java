@@ -77,8 +77,8 @@ final class SchemaHistoryWriter {
             transfersInTerm = 0;
         }
         RecordedSchemas recorded = schemas.recorded();
-        // Load the schemas that an older Coracle release recorded. Even an empty shard needs them as long as the
-        // cluster allows that release, which could become the leader and write values.
+        // Load the schemas that an older Coracle release recorded. Even an empty shard needs them while the cluster
+        // allows that release, because a host running it could become the leader and write values.
         if (recorded.isEmpty() && (hasValues || turn.requiredLevel() < SchemaTaggedValue.LEVEL)) {
             recorded = schemas.guard.legacySchemas();
             if (recorded.isEmpty() && searchesShapeFile(batch, hasValues, turn)) {

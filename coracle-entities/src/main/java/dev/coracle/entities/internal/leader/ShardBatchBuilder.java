@@ -116,9 +116,8 @@ public final class ShardBatchBuilder {
             }
         } else {
             positions = new JobQueueScanCursors();
-            // Clear this term's record of the timer or message that is about to run, because none can run now.
-            // Otherwise the next leader would find the record, and suspect that timer or message of having caused a
-            // crash.
+            // No timer or message can run now, so clear any marker with which this leader announced that it would run
+            // one. Otherwise the next leader would find the marker, and suspect that item of having caused a crash.
             batch.mark = batch.mark != null && batch.mark.term() == turn.term() ? null : batch.mark;
         }
         Collections.rotate(sources, turns++);

@@ -240,8 +240,8 @@ final class ShardImporter {
                 refund,
                 ExportLine.Refused.toProblem(message.refundReason()),
                 message.doublings());
-        // A message is parked (set aside after failing) only if no earlier message to its entity is waiting.
-        // Compensating commands are exempt from this rule.
+        // Only an entity's first waiting message may be imported as parked (set aside after failing). Compensating
+        // commands are exempt from this rule.
         if (message.parked() != null && (letter.reason() != null || !batch.lines.exists(message.key()))) {
             park(new ParkedJobId(message.key(), batch.nextId()), message.parked(), letter, null);
         } else {

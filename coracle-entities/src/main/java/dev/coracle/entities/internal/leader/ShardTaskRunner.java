@@ -27,11 +27,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Runs a shard's tasks on its leader, and adds the outcome of each attempt to the leader's next batch of changes. The
- * start of an attempt is not logged, so a new leader repeats each attempt whose outcome was not committed. Thread-safe.
+ * Runs the tasks that a shard's entities have started, such as calls to external systems. Only the shard's leader runs
+ * tasks, and it replicates each outcome in a log entry. The start of a task is not replicated, so a new leader reruns
+ * any task whose outcome was not committed. Thread-safe.
  */
 public final class ShardTaskRunner {
-    /** The interval at which the leader checks whether a missing task handler has been registered. */
+    /** The interval at which the leader looks for a task's handler while the application has not registered one. */
     private static final long HANDLER_POLL_MILLIS = 500;
 
     private static final long UNKNOWN_TERM = -1;
@@ -42,16 +43,19 @@ public final class ShardTaskRunner {
     private final ServiceAndTaskHandlerRegistry services;
     private final TaskOutcomeWriter outcomes;
 
-    /** The task attempts that are running, or whose outcomes are not yet applied to the shard, by task ID. */
+    /**
+     * The current execution (attempt) of each task, by task ID. A finished attempt stays in the map until its outcome
+     * has been applied to the shard.
+     */
     private final Map<Long, RunningTaskAttempt<?, ?>> attempts = new LinkedHashMap<>();
 
     /**
-     * The task queues that this leader has used, by the name under which the task type is stored. Each type has one
-     * queue for first attempts and one for retries.
+     * This leader's scanners for the queues of pending tasks, by the stored name of the task type. Each list has two
+     * scanners: one for new tasks, and one for retries.
      */
     private final Map<String, List<TaskQueueScanner>> queues = new HashMap<>();
 
-    /** The term in which this replica leads, or 0. */
+    /** The term in which this replica leads, 0 if it does not lead, or {@code UNKNOWN_TERM} initially. */
     private volatile long leaderTerm = UNKNOWN_TERM;
 
     private long term;
@@ -71,9 +75,10 @@ public final class ShardTaskRunner {
     }
 
     /**
-     * Abandons the attempts of an earlier term. This method does not wait for the applier thread, which may be blocked.
+     * Handles a leadership change by abandoning the tasks that were started in an earlier term. Does not wait for the
+     * state machine's thread, which may be blocked.
      *
-     * @param newTerm the term in which this replica now leads, or 0
+     * @param newTerm the term in which this replica now leads, or 0 if it does not lead
      */
     public void onLeadership(long newTerm) {
         leaderTerm = newTerm;
@@ -92,8 +97,9 @@ public final class ShardTaskRunner {
     }
 
     /**
-     * Starts the tasks that are due. Each call of the returned supplier adds one finished attempt's outcome to the
-     * batch, and returns whether more remain. Call this method before anything else changes the batch.
+     * Starts the tasks that are due, and returns a function that records the outcomes of finished tasks. Each call of
+     * that function adds one outcome to {@code batch}, the leader's next log entry, and returns whether more remain.
+     * Call this method before anything else changes the batch.
      *
      * @param paused the names of the paused task types
      */
@@ -124,7 +130,7 @@ public final class ShardTaskRunner {
                         && !paused.contains(EntityAdmin.ALL_CLASSES)
                         && !paused.contains(name)
                         && !paused.contains(type.name())
-                        // Start no new tasks while too many outcomes are waiting to be written.
+                        // Start no new tasks while more tasks have finished than one log entry can record.
                         && ended.size() <= ShardBatchBuilder.MAX_ROUNDS;
                 startDue(name, type, mayStart, batch, turn);
             }
@@ -137,8 +143,9 @@ public final class ShardTaskRunner {
                 attempt.wasOffered = true;
                 isWritten = outcomes.write(attempt, batch);
                 if (!isWritten) {
-                    // This task attempt is obsolete. Wake the leader again shortly, to discard the attempt and start
-                    // other tasks. Nothing else would wake it if there are no changes to commit.
+                    // The outcome is obsolete, for example because the task was canceled. The leader may thus have
+                    // nothing to commit and go idle. Schedule a wake-up, so that it discards this attempt and starts
+                    // other tasks.
                     wakeIn(1, batch);
                 }
             }
@@ -147,9 +154,10 @@ public final class ShardTaskRunner {
     }
 
     /**
-     * Times out overdue attempts, and returns the attempts whose outcomes still have to be written. A batch that
-     * contains an outcome may be rejected, so an attempt is discarded only once its task's row has changed. To save
-     * time, that row is checked only if the outcome was already passed to an earlier batch.
+     * Fails the task attempts that have timed out, and returns the finished attempts whose outcomes are not stored yet.
+     *
+     * <p>A log entry that contains an outcome may be rejected. An attempt is therefore returned again on each call,
+     * until its stored task has been updated or removed.
      */
     private List<RunningTaskAttempt<?, ?>> collectEnded(
             List<RunningTaskAttempt<?, ?>> known, UncommittedBatchState batch) {
@@ -202,8 +210,8 @@ public final class ShardTaskRunner {
     }
 
     /**
-     * Starts or skips the first task of a queue. Returns false if no task is due, or if the task type's concurrency
-     * limit is reached.
+     * Starts the next due task of a queue, or skips the task if it has already been started or its entity was deleted.
+     * Returns false if no task is due, or if the task type's concurrency limit is reached.
      */
     private <S, I> boolean startNext(
             TaskQueueScanner queue,
@@ -248,14 +256,16 @@ public final class ShardTaskRunner {
         wakeMillis = Math.min(wakeMillis, batch.nowMillis + delayMillis);
     }
 
-    /** Returns the time at which an attempt times out or a task becomes due. */
+    /**
+     * Returns the time at which the leader must next check its tasks, for example because one times out or becomes due.
+     */
     long wakeMillis() {
         return wakeMillis;
     }
 
     /**
-     * Adds the tasks from a newly applied log entry to the queues, and wakes the leader. The leader may be idle,
-     * because an entry can still be applied after its proposal has timed out.
+     * Tells the queue scanners about the tasks that a newly applied log entry has added, and wakes the leader. The
+     * leader may have stopped waiting for this entry, because an entry can be applied after its proposal has timed out.
      */
     public void onApplied(Batch batch) {
         synchronized (attempts) {

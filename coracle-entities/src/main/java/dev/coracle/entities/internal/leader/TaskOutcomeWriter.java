@@ -45,7 +45,8 @@ final class TaskOutcomeWriter {
         return stored != null
                 && stored.id() == attempt.task.id()
                 && stored.failures() == attempt.task.failures()
-                // Also compare the due time, because an operator's retry resets the failure count.
+                // The failure count alone does not identify an attempt, because an operator's retry resets it. So
+                // compare the due time too.
                 && stored.dueMillis() == attempt.task.dueMillis()
                 && batch.timers.hasOwner(attempt.row);
     }
@@ -103,8 +104,8 @@ final class TaskOutcomeWriter {
     }
 
     /**
-     * Records the failure of a task that has failed repeatedly. Also logs the failure if the shard's failure count is a
-     * power of two.
+     * Remembers a task's failure for the shard's status, if the task has failed repeatedly. To limit log output, only
+     * the shard's 1st, 2nd, 4th, 8th and so on task failure is logged, unless debug logging is enabled.
      */
     private void note(RunningTaskAttempt<?, ?> attempt, @Nullable String failure, UncommittedBatchState batch) {
         String type = attempt.task.type();

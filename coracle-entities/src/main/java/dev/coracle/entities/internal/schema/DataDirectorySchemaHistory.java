@@ -64,9 +64,10 @@ record DataDirectorySchemaHistory(SchemaVersion own, SchemaStore store) {
     }
 
     /**
-     * Returns true if the running application version is a rollback for a shard, given the versions that have led that
-     * shard. This host must have run the version before, and its history must list one of the shard's versions at or
-     * after it. A version that this host does not know proves nothing, because it may be older.
+     * Returns true if, for a given shard, the running application version is a rollback to an older version. Two
+     * conditions must hold: this host has run the version before, and a version that has led the shard appears at the
+     * same or a later position in this host's history. Versions that are missing from that history are ignored, because
+     * their age is unknown.
      */
     boolean isRollbackFrom(List<Long> shardVersions) {
         List<Long> versions = versions();

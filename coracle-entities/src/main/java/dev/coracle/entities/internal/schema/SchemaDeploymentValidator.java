@@ -37,8 +37,8 @@ public final class SchemaDeploymentValidator {
 
     /** Returns the schema change that keeps the host from starting, or the empty string if there is none. */
     public synchronized String startProblem(int level) {
-        // Skip the check on a host without replicas, but only if the cluster no longer allows releases without schema
-        // IDs. Such a release could misread the calls that this host sends.
+        // A host without replicas can skip the schema check, unless the cluster still allows Coracle releases that
+        // predate schema IDs. Such a release could misread the calls that this host sends.
         if (directory == null || (directory.hasNoReplicas() && level >= SchemaTaggedValue.LEVEL)) {
             return "";
         }

@@ -53,8 +53,8 @@ public final class ShardSchemas {
         mode = history.retiredVersions().contains(own.id) ? Mode.DECLARED_ONLY : Mode.STRICT;
         warnings = List.of();
         if (history.current() == own.id) {
-            // Call this for its side effect, which records the application version in the data directory. Status
-            // requests do the same, but a follower may never get one.
+            // Called only for its side effect of recording the application version in the data directory. A status
+            // request also records the version, but a follower may never receive such a request.
             guard.leadershipProblem(recorded, 0);
         }
     }

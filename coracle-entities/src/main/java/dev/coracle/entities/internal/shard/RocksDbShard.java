@@ -33,7 +33,7 @@ final class RocksDbShard extends RocksDbStateMachine<ShardRequest, ShardResponse
 
     @Override
     protected void configure(Options options) {
-        // Add a Bloom filter to the write buffer, since most lookups of idempotency keys and timers find nothing.
+        // Add a Bloom filter to RocksDB's memtable, because most lookups of idempotency keys and timers find nothing.
         options.setMemtableWholeKeyFiltering(true).setMemtablePrefixBloomSizeRatio(0.005);
         // Make RocksDB compact files that contain many tombstones. A follower does not scan its rows, so its first scan
         // after becoming leader would otherwise be slow.
@@ -67,8 +67,8 @@ final class RocksDbShard extends RocksDbStateMachine<ShardRequest, ShardResponse
 
         /**
          * Scans a range of keys. If a subrange has many tombstones but no rows, writes a range deletion for it to speed
-         * up later scans. The shard's lock is held throughout. It prevents closing the database, and writing a row into
-         * such a subrange before the deletion.
+         * up later scans. The shard's lock is held throughout. No other thread can therefore close the database, or
+         * write a row that the range deletion would erase.
          */
         @Override
         public void scan(byte[] from, byte[] end, boolean descending, BiPredicate<byte[], byte[]> visitor) {

@@ -60,7 +60,7 @@ final class RocksRangeScanner {
      */
     List<Range> scan(RocksDB db, byte[] from, byte[] end, boolean descending, BiPredicate<byte[], byte[]> visitor)
             throws RocksDBException {
-        // Enable the counters on each call, because they are per thread.
+        // Enable RocksDB's performance counters on each call, because the setting is per thread.
         db.setPerfLevel(PerfLevel.ENABLE_COUNT);
         List<Range> empty = new ArrayList<>();
         long skipped = 0;

@@ -33,7 +33,7 @@ public abstract class CallMemoryTracker {
     /** Returns the size of the received data that has not been delivered as a request yet. */
     protected abstract long unreadBytes();
 
-    /** Whether any bytes of responses have gone to the socket since the last call of this method. */
+    /** Returns whether any response data has been written to the socket since the last call of this method. */
     protected abstract boolean hasSentMore();
 
     /** Ends the call immediately, and discards its queued data. */

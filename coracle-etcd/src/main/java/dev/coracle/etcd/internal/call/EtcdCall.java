@@ -69,8 +69,8 @@ public final class EtcdCall implements Executor {
     private boolean repeatable;
 
     /**
-     * Whether the underlying gRPC call has ended, but its {@code close} method must still be called. This is the case
-     * if a response was sent on the call, because gRPC frees the buffer of a unary response only in {@code close}.
+     * Whether {@code close} must still be called on the gRPC call, although the call has already ended. This is
+     * necessary once a response was sent, because gRPC frees the buffer of a unary response only in {@code close}.
      */
     private boolean needsLateClose;
 
@@ -335,8 +335,8 @@ public final class EtcdCall implements Executor {
     }
 
     /**
-     * Ends the call if its client has read nothing for a long time. Called by a service that holds additional memory
-     * for the call.
+     * Ends the call if its client has read nothing for a long time. A service uses this method when a stalled client
+     * would keep the service's own data in memory.
      */
     public void resetIfStalled() {
         if (stalledTicks >= LONG_PATIENCE_TICKS) {

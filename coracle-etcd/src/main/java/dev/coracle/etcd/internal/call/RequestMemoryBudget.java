@@ -27,8 +27,8 @@ final class RequestMemoryBudget {
 
     /**
      * A connection that uses at most this much memory counts as small, and is favored in two ways. First, small
-     * connections together may exceed the budget by an eighth. Second, their calls are not refused just because
-     * previously refused calls still occupy memory.
+     * connections together may exceed the budget by an eighth. Second, their calls are accepted even while the memory
+     * of refused calls has yet to be freed.
      */
     private static final int MODEST_BYTES = 32 << 10;
 

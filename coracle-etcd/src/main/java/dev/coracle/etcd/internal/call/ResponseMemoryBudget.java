@@ -104,7 +104,7 @@ final class ResponseMemoryBudget {
                 long granted = bytes;
                 clear();
                 // The response may have grown while it waited for memory. If it has at most doubled, let it use the
-                // memory that is normally kept free, so that it need not wait again.
+                // reserve that is kept for smaller responses, so that it need not wait again.
                 boolean fits = size <= granted || share.fits(size, !mayWait || size <= 2 * granted);
                 if (fits) {
                     hold(size);

@@ -86,8 +86,8 @@ public final class HealthAndMetricsEndpoints {
             StringBuilder lines = new StringBuilder();
             boolean passed = true;
             for (String name : names) {
-                // Only two of etcd's health checks can fail. The others always pass, because a member that can respond
-                // can also read its own state.
+                // Of etcd's health checks, only the two below can fail. The others always pass, because a member that
+                // can respond can also read its own state.
                 String failure = switch (name) {
                     case LINEARIZABLE -> read;
                     case NON_LEARNER -> isLearner() ? "not supported for learner" : PASSED;

@@ -23,7 +23,7 @@ final class ProtobufToJsonTranslator extends OutputStream {
         final ProtobufMessageSchema type;
         final long end;
 
-        /** This message's last field written as JSON. */
+        /** The field of this message that was most recently written as JSON. */
         @Nullable
         Field field;
 
@@ -42,7 +42,7 @@ final class ProtobufToJsonTranslator extends OutputStream {
     /** The field whose value or length is read next, or null if a tag is read next. */
     private @Nullable Field field;
 
-    /** The buffer for the content of {@link #field} while it is being received. */
+    /** Collects the bytes of the current protobuf field until all of them have arrived. */
     private byte @Nullable [] content;
 
     private int filled;

@@ -20,7 +20,7 @@ public final class ClientUrlAdvertiser {
         this.backend = backend;
     }
 
-    /** Sets the URLs, once the ports are known. */
+    /** Sets the client URLs to publish. Called once the server's ports are known. */
     public void advertise(List<URI> value) {
         urls = value.stream().map(URI::toString).toList();
     }

@@ -100,7 +100,7 @@ public final class KvService {
 
     /**
      * Checks whether a read covers so few keys that it should run immediately, instead of waiting in the queue for long
-     * reads. An example is a client-side mutex that reads the waiters of its lock.
+     * reads. For example, an etcd client's mutex makes such a read to list the lock's waiters.
      */
     private static boolean isShort(Op.Txn txn, StoreState state) {
         return txn.conditions().isEmpty()

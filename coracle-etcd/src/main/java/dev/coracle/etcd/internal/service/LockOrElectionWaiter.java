@@ -147,9 +147,9 @@ final class LockOrElectionWaiter {
     }
 
     /**
-     * Returns the operation that reuses a key which an earlier call left in the lock's queue. An abandoned call may
-     * still be deleting that key, so the operation rewrites the key to make the conditional deletion fail. A key that
-     * already holds the lock is rewritten only to change its value.
+     * Returns the operation with which this call takes over a key that an earlier call left in the lock's queue. The
+     * earlier call may still be trying to delete the key. That deletion succeeds only if the key is unchanged, so the
+     * operation rewrites the key. A key that already holds the lock is rewritten only to change its value.
      */
     private Op takeOver(Op.Put put) {
         Op.Put again = setsValue ? put : new Op.Put(put.key(), ByteString.EMPTY, 0, 0, true, true, false);

@@ -44,12 +44,12 @@ public final class WatchHistoryCursor {
 
     private long next;
 
-    /** The action that cancels the current wait, or null if the cursor is not waiting. */
+    /** The action that stops this cursor's wait for new events, or null if the cursor is not waiting. */
     private @Nullable Runnable wait;
 
     /**
-     * The revision up to which the last wait found no events in the watched key range. The cursor can skip ahead to it.
-     * The value is -1 while a wait is in progress. Written by the thread that applies log entries.
+     * A revision to which this cursor may skip, because its last wait for events saw no change to the watched keys up
+     * to that revision. The value is -1 during a wait. Written by the thread that applies log entries.
      */
     private volatile long quietRevision = -1;
 

@@ -56,8 +56,8 @@ final class WatchSubscription {
     }
 
     /**
-     * Returns how many units of the server's watch limit a watch on this key range uses. Long keys use several units,
-     * so that the limit also bounds memory.
+     * Returns how many watches a watch on this key range counts as, for the server's limit on watches. A watch with
+     * long keys counts as several, so that the limit also bounds memory.
      */
     static int weightOf(Span span) {
         return 1 + (span.key().size() + span.end().size()) / KEY_BYTES_PER_WATCH;
@@ -87,8 +87,8 @@ final class WatchSubscription {
     }
 
     /**
-     * Collects the events of the given revisions for one watch response. The revisions before the last always fit into
-     * one fragment. If the response must be fragmented, the remaining events therefore all belong to the last revision.
+     * Collects the events of the given revisions for one watch response. A large response may be split into fragments.
+     * Only the last revision's events can overflow the first fragment.
      */
     private Next collect(List<List<Event>> revisions, long oldest, long next, long maxBytes) {
         List<Event> events = new ArrayList<>();

@@ -20,7 +20,7 @@ public final class EtcdResponseFactory {
     /** The watch ID in a response that does not concern a particular watch. */
     public static final long NO_WATCH = -1;
 
-    /** The version of etcd whose API is served. Clients choose features by it. */
+    /** The version of etcd whose API is served. Clients use it to decide which features are available. */
     public static final String VERSION = "3.6.0";
 
     /** The minimum database size reported. etcd never reports 0, and etcdctl divides by the size. */
@@ -133,7 +133,10 @@ public final class EtcdResponseFactory {
         });
     }
 
-    /** Returns the auth status of an etcd that has never had a user, whose auth revision is therefore 1. */
+    /**
+     * Returns the response that says that authentication is disabled. Its auth revision is 1, as on an etcd server that
+     * has never had a user.
+     */
     public static ResponseBodyWriter authDisabled() {
         return out -> out.uint64(3, 1);
     }

@@ -146,8 +146,8 @@ final class AccountHistoryTracker {
     }
 
     /**
-     * Checks whether a debit was restored from a backup, and pays a group that has been deleted. A deletion is ignored
-     * until the operator's check for lost messages has reported it.
+     * Checks whether a debit was restored from a backup although its recipient group has been deleted. The deletion
+     * counts only once the operator's check for lost messages has reported it.
      */
     boolean isRestoredForGoneGroup(Booking debit) {
         return !isCurrent(authorOf(debit))

@@ -63,8 +63,8 @@ public final class PoisonCommandSkipper {
 
     /**
      * Configures a starting member to skip the log entries whose commands are known to throw. Nothing is skipped if the
-     * member's data directory does not contain the cluster's ID yet. Such a new member may therefore stop at one of
-     * those entries, and skips it only after a restart.
+     * member's data directory does not contain the cluster's ID yet. A member with such a directory may therefore stop
+     * at one of those entries, and skips it only after a restart.
      */
     public void configure(SimulatedMachine host, Consumer<String> skipEntry) {
         byte[] file = host.disk().durableBytes(MemberFilePaths.DIRECTORY.resolve("cluster"), 0, Integer.MAX_VALUE);

@@ -49,9 +49,9 @@ public final class SharedLogReader implements WalReader.Records {
     private long replayed;
 
     /**
-     * A file of log entries that is missing from the disk although the latest snapshot of the host's shared log lists
-     * it, or null. This is harmless if a later record makes the file obsolete, by deleting the replica or by committing
-     * a replica snapshot that reaches index {@code missingUpTo}.
+     * A missing file of log entries, or null. The latest snapshot of the host's shared log lists the file, but it is
+     * not on the disk. This is harmless if a later record deletes the replica, or commits a replica snapshot that
+     * reaches index {@code missingUpTo}.
      */
     private @Nullable Path missing;
 

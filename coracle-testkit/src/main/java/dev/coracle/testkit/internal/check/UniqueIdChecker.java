@@ -13,7 +13,10 @@ import java.util.Map;
 public final class UniqueIdChecker {
     private final ViolationSink violations;
 
-    /** Maps each identifier seen so far, such as a group name or cluster ID, to what it was first used for. */
+    /**
+     * Maps each identifier seen so far, such as a group name or cluster ID, to a description of what it first
+     * identified.
+     */
     private final Map<String, String> meanings = new HashMap<>();
 
     public UniqueIdChecker(ViolationSink violations) {

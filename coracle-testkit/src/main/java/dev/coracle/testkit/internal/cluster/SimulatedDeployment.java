@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The simulated processes of one cluster, each of which runs a standalone member or a multi-group host. This class
- * starts the processes and records why each one stopped. It is also the {@link RaftGroupTracker} that has one member in each
- * process.
+ * starts the processes and records why each one stopped. As a {@link RaftGroupTracker}, it also tracks the Raft group
+ * to which every process belongs.
  */
 public abstract class SimulatedDeployment<C, R extends @Nullable Object> extends RaftGroupTracker<C, R>
         implements AutoCloseable {

@@ -178,8 +178,8 @@ public final class SimulatedOperator {
     // ---- losses that the cluster can afford
 
     /**
-     * Tells whether the cluster can afford that one member loses its data. That requires that every member has all
-     * committed entries and the same configuration, and that all earlier losses were repaired.
+     * Tells whether the cluster can survive the loss of one member's data. Every member must have all committed entries
+     * and the same configuration, and all earlier losses must have been repaired.
      */
     public boolean canLoseADisk() {
         return canLoseVoters(0) && isCaughtUp();

@@ -7,7 +7,7 @@ import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
 import java.util.SplittableRandom;
 
-/** Injects faults into the simulated network: cut or slow links, reset connections, and lost or damaged frames. */
+/** Injects faults into the simulated network: cut or slow links, reset connections, and lost or damaged messages. */
 public final class NetworkFaults {
     private final SimulationEnvironment processes;
     private final SimulatedNetwork network;
@@ -165,21 +165,21 @@ public final class NetworkFaults {
     }
 
     /**
-     * Delays the frames that host {@code from} sends to host {@code to} by a random time of up to {@code nanos}.
+     * Delays the messages that host {@code from} sends to host {@code to} by a random time of up to {@code nanos}.
      * Passing 0 removes the delay.
      */
     private void slowDown(int from, int to, long nanos) {
         network.slowDown(processes.address(from), processes.address(to), nanos);
     }
 
-    /** Makes frames on all links arrive late and out of order. */
+    /** Makes messages on all links arrive late and out of order. */
     private void slowDownAll(SplittableRandom random) {
         SimulatedNetwork.Conditions conditions = network.conditions();
         conditions.maxDelayNanos = 500_000 + random.nextLong(SimulationTimeouts.ELECTION_NANOS / 2);
         conditions.slow = random.nextInt(100);
     }
 
-    /** Makes all links lose, duplicate, replay and damage some frames. */
+    /** Makes all links lose, duplicate, replay and damage some messages. */
     private void worsen(SplittableRandom random) {
         SimulatedNetwork.Conditions conditions = network.conditions();
         conditions.lost = random.nextInt(200);

@@ -27,7 +27,7 @@ public final class AvailabilityCheck {
     /**
      * The extra election timeouts that a check allows after a host's address has changed. The other hosts may first
      * probe the old address, and search for the new one only after that probe has timed out, which takes two seconds.
-     * They do so if the root group can elect a leader without the moved host.
+     * This delay occurs if the root group can elect a leader without the moved host.
      */
     private static final int ELECTION_TIMEOUTS_OF_PROBE =
             (int) (Duration.ofSeconds(2).toNanos() / SimulationTimeouts.ELECTION_NANOS);

@@ -128,7 +128,7 @@ public final class GroupFaults {
             case CLOSE_REPLICA -> closeReplica(host);
             case SILENT_ROOT -> {
                 // This fault drops the root group's messages, which are the only way for hosts to learn about new
-                // replicas. Inject it only while the cluster is healthy, because no replica is being added then.
+                // replicas. Inject the fault only into a healthy cluster, in which no replica is being added.
                 boolean begins = operator.isHealthy();
                 if (begins) {
                     availability.check(host, random);

@@ -88,8 +88,8 @@ record DeploymentOperations(
                 List<RaftStatus> unready = fleet.unready(machine);
                 if (unready.toString().contains("start the previous one")
                         && stoppedOn(machine).isEmpty()) {
-                    // The host is unready because a replica computed wrong events, messages or timers. That replica has
-                    // since moved to another host, so a restart makes this host ready.
+                    // The host is not ready, because one of its replicas computed wrong events, messages or timers.
+                    // That replica has since moved to another host, so a restart makes this host ready.
                     fleet.restart(machine);
                 }
                 return unready;

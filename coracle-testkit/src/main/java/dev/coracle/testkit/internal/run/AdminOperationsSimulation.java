@@ -30,8 +30,8 @@ public final class AdminOperationsSimulation implements SeededSimulationRun {
     private static final int STEPS = 8;
 
     /**
-     * The number of operation types that are chosen for one run. With only a few types, a run is likely to execute each
-     * pair of types concurrently, including two operations of the same type.
+     * The number of different types of administrative operation in one run. It is small so that every pair of the
+     * chosen types, including a type paired with itself, is likely to run concurrently.
      */
     private static final int KINDS = 5;
 

@@ -51,14 +51,14 @@ final class LowCapacityCluster implements AutoCloseable {
     private static final long DISK_RESERVE_BYTES = 192 << 20;
 
     /**
-     * The tolerance, in KiB, of the check that a host's replicas fit its heap. It allows for data loaded between two
-     * heap measurements.
+     * The tolerance, in KiB, of the check that a host's replicas fit its heap. A host measures its heap only from time
+     * to time, and may load more data in between.
      */
     private static final int HEAP_SLACK = 32;
 
     /**
-     * The tolerance, in KiB, of the check that a replica fits its host's disk. It allows for space freed between two
-     * adjustments of the simulated disk's capacity.
+     * The tolerance, in KiB, of the check that a replica fits its host's disk. The simulated disk's capacity is
+     * adjusted only from time to time, and space may be freed in between.
      */
     private static final int DISK_SLACK = 128;
 

@@ -146,7 +146,10 @@ final class MultiGroupOutboxFixture implements OutboxClusterFixture {
         client = null;
     }
 
-    /** Starts a backup. An even-numbered host writes the backup itself; for other hosts, the remote client takes it. */
+    /**
+     * Starts a backup. An even-numbered host writes the backup itself; for an odd-numbered host, the remote client
+     * takes it.
+     */
     @Override
     public void backUp(int host) {
         RaftHost own = host % 2 == 0 ? cluster.host(host) : null;

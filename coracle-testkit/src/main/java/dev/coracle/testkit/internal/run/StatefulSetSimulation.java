@@ -32,8 +32,8 @@ public final class StatefulSetSimulation implements SeededSimulationRun {
     private static final Duration WRITE_INTERVAL = Duration.ofMillis(150);
 
     /**
-     * How long to wait when checking that initial members with empty volumes do not bootstrap a second cluster. The
-     * time is several times as long as bootstrapping takes.
+     * How long the test watches the initial members after erasing their volumes, to check that they do not bootstrap a
+     * second cluster. The time is several times as long as bootstrapping takes.
      */
     private static final Duration TEMPTATION = SimulationTimeouts.REQUEST_TIMEOUT.multipliedBy(8);
 

@@ -48,8 +48,8 @@ public final class SimProcess {
     private static final int WORKER_BOUND = 2_000;
 
     /**
-     * The factor by which a node's background threads sleep longer than its Raft loop when idle. Only the Raft loop
-     * must wake on a timer, to count ticks. The other threads are woken when work arrives.
+     * How many times longer a node's idle background threads sleep than its idle Raft loop. Only the Raft loop must
+     * wake on a timer, to count ticks. The other threads are woken when work arrives.
      */
     private static final int IDLE_FACTOR = 20;
 
@@ -425,7 +425,7 @@ public final class SimProcess {
             plan++;
             long scheduled = plan;
             events.after(delay, () -> {
-                // Skip this run of the agent if a later call of plan() has replaced it with a run at an earlier time.
+                // Do nothing if plan() has since rescheduled this background task for an earlier time.
                 if (scheduled == plan) {
                     run(turn);
                 }

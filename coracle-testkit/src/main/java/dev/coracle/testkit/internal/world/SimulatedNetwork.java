@@ -67,7 +67,7 @@ public final class SimulatedNetwork {
         private long slowNanos;
 
         /**
-         * The simulated time at which this link's connections were last reset. Frames and remote calls that were in
+         * The simulated time at which this link's connections were last reset. Messages and remote calls that were in
          * flight at that time are lost.
          */
         private long resetAtNanos = Long.MIN_VALUE;
@@ -84,7 +84,7 @@ public final class SimulatedNetwork {
     /** All links. The outer key is the sender's address, and the inner key is the receiver's address. */
     private final Map<String, Map<String, Link>> links = new HashMap<>();
 
-    /** The links that have carried at least one frame of messages, in the order in which they were first used. */
+    /** The links that have carried at least one message, in the order in which they were first used. */
     private final List<Link> used = new ArrayList<>();
 
     /** Stale DNS entries: maps each name to the wrong address that it currently resolves to. */
@@ -194,7 +194,7 @@ public final class SimulatedNetwork {
         return rootSilenced;
     }
 
-    /** Resets all connections between two addresses. Frames in flight are lost, and open calls fail. */
+    /** Resets all connections between two addresses. Messages in flight are lost, and open calls fail. */
     public void reset(String one, String other) {
         link(one, other).resetAtNanos = events.nowNanos();
         link(other, one).resetAtNanos = events.nowNanos();
@@ -229,9 +229,9 @@ public final class SimulatedNetwork {
     }
 
     /**
-     * Delivers duplicates of the frames that were recently sent to {@code address}. Each duplicate arrives after a
-     * random delay of up to {@code nanos}. Duplicates arrive even over a cut link, as if they had been in flight before
-     * the cut.
+     * Delivers duplicates of the message batches that were recently sent to {@code address}. Each duplicate arrives
+     * after a random delay of up to {@code nanos}. Duplicates arrive even over a cut link, as if they had been in
+     * flight before the cut.
      */
     public void replay(String address, long nanos) {
         for (Link link : used) {
@@ -321,8 +321,8 @@ public final class SimulatedNetwork {
     }
 
     /**
-     * Sends a frame. Depending on the network conditions, the frame may be lost, duplicated, or followed by a replay of
-     * an older frame.
+     * Sends a frame (a batch of Raft messages). Depending on the network conditions, the frame may be lost, duplicated,
+     * or followed by a replay of an older frame.
      */
     void transmit(SimulatedNetworkEndpoint.Frame frame, String from, String to) {
         SimulatedNetworkEndpoint sender = frame.from();
@@ -358,8 +358,8 @@ public final class SimulatedNetwork {
     }
 
     /**
-     * Counts a lost frame, and decides at random whether the sender is told about the loss. As on a real network, some
-     * losses go unnoticed.
+     * Counts a lost batch of messages, and decides at random whether the sender is told about the loss. As on a real
+     * network, some losses go unnoticed.
      */
     boolean onLost() {
         lostFrames++;
@@ -450,8 +450,8 @@ public final class SimulatedNetwork {
     }
 
     /**
-     * Discards the old frames that were kept in order to be replayed to an address. This is needed before a new cluster
-     * is bootstrapped at that address, because the new cluster would mistake those frames for its own.
+     * Discards the old messages to an address, which the network keeps in order to replay them as a fault. Call this
+     * before a new cluster is bootstrapped at that address, because it would mistake those messages for its own.
      */
     public void forgetFramesTo(String address) {
         used.stream().filter(link -> link.to.equals(address)).forEach(link -> link.sent.clear());

@@ -281,8 +281,8 @@ final class SimulatedNetworkEndpoint {
     }
 
     /**
-     * Decodes a frame's messages. Returns null if the frame was damaged in transit, even if it would still decode,
-     * because a real checksum would catch the damage.
+     * Decodes a batch of Raft messages. Returns null if the batch was damaged in transit, even if it would still
+     * decode, because a real checksum would catch the damage.
      */
     private @Nullable Map<Long, List<Message>> decode(Frame frame) {
         Map<Long, List<Message>> batches = new LinkedHashMap<>();
@@ -366,9 +366,9 @@ final class SimulatedNetworkEndpoint {
                 binding.incarnation(),
                 to,
                 advertised,
-                // "starts" identifies the sender's recent process starts, by which the receiver detects a copied data
-                // directory. Omit it if the sender's process has ended. On a real network, a late frame from that
-                // process would arrive without a handshake, and so without this check.
+                // The list "starts" identifies the sender's recent process starts, and lets the receiver detect a
+                // copied data directory. Omit the list if the sender's process has ended. On a real network, that
+                // process's late messages would arrive without a handshake, and so without this check.
                 process.hasEnded() ? List.of() : starts,
                 binding.admission().clusterName(),
                 binding.admission().clusterKind());

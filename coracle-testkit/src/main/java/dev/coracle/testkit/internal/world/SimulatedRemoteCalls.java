@@ -44,7 +44,7 @@ final class SimulatedRemoteCalls {
     private final SimulatedNetworkLinks wires;
     private final Set<Open> open = new LinkedHashSet<>();
 
-    /** The cluster IDs of the groups whose responses to {@link #DELIVER} are lost. */
+    /** The cluster IDs of the groups whose acknowledgments of delivered messages are dropped by the network. */
     private final Set<Long> losingReceipts = new LinkedHashSet<>();
 
     SimulatedRemoteCalls(EventQueue events, SimulatedNetworkLinks wires) {

@@ -8,14 +8,14 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Remembers, in bounded memory, which warnings were logged for each remote host, so that a retrying caller cannot flood
- * the log.
+ * Suppresses repeated warnings about a remote host, so that a caller that keeps retrying cannot flood the log. To bound
+ * its memory, this class remembers a limited number of hosts and of warnings per host.
  */
 public final class WarningDeduplicator {
     private static final int MAX_HOSTS = 1_000;
     private static final int MAX_REASONS = 16;
 
-    /** For each remote host, the hash codes of the warning texts that have already been logged for it. */
+    /** Maps each remote host to the hash codes of the warnings that have been logged about that host. */
     private final Map<String, Set<Integer>> hosts = new LinkedHashMap<>() {
         private static final long serialVersionUID = 1L;
 
@@ -26,8 +26,8 @@ public final class WarningDeduplicator {
     };
 
     /**
-     * Records a warning about a remote address, and returns whether the warning should be logged. Returns false if the
-     * same reason was already recorded for that host, or if {@code MAX_REASONS} reasons were.
+     * Records a warning about a remote host, and returns whether the caller should log it. Returns false if the warning
+     * is a duplicate, or if the host has already caused {@code MAX_REASONS} different warnings.
      */
     public synchronized boolean add(SocketAddress remote, String reason) {
         String host = remote instanceof InetSocketAddress address ? address.getHostString() : remote.toString();

@@ -25,11 +25,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A snapshot being received, over one connection or several in succession. Between connections the partial data is kept
- * until the resume timeout. When the data is complete, verified by its checksum and durable, the message is delivered
- * to the node. Only then does the sender get its acknowledgement.
+ * The receiving side of a snapshot transfer. If the connection breaks, the partial data is kept for a limited time, so
+ * that the sender can resume on a new connection. Once the snapshot is complete, verified and durable, the local Raft
+ * node is notified. Only then does the sender get its acknowledgment.
  *
- * <p>The lock is held during disk access, so that only the newer of two connections for the same snapshot writes.
+ * <p>Disk writes hold this object's lock, so a connection cannot write after a newer one has replaced it.
  */
 final class IncomingSnapshot {
     private static final Logger LOG = LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
@@ -58,19 +58,19 @@ final class IncomingSnapshot {
     private volatile Stage stage = Stage.RECEIVING;
     private @Nullable ScheduledFuture<?> resumeTimer;
 
-    /** The current connection, or null between connections. */
+    /** The connection on which the snapshot is arriving, or null while the sender is not connected. */
     private volatile @Nullable SnapshotReceiver source;
 
     /**
-     * Whether this transfer has ever had a connection. Set after {@link #source}, so that {@code isWaiting} never
-     * mistakes a new transfer for an interrupted one.
+     * Whether the sender has ever connected. While {@link #source} is null, this flag distinguishes an interrupted
+     * transfer from a new one. It must be set after that field, because {@code isWaiting} reads both without locking.
      */
     private volatile boolean wasAttached;
 
     /**
-     * Whether the last chunk has arrived on the current connection. The final acknowledgment must wait for that chunk,
-     * even if the snapshot is already stored. Otherwise the call would close while the sender is still sending, and the
-     * sender could mistake the acknowledgment for the reply that says where to resume.
+     * Whether the sender's end-of-snapshot chunk has arrived on the current connection. The snapshot must not be
+     * acknowledged before then, even if an earlier connection has delivered all its data. A sender that has just
+     * reconnected expects to be told where to resume, and could mistake an early acknowledgment for that reply.
      */
     private boolean lastChunkReceived;
 
@@ -81,9 +81,9 @@ final class IncomingSnapshot {
     private volatile boolean unannounced;
 
     /**
-     * Creates a transfer without a connection.
+     * Creates a snapshot transfer. Call {@code attach} to give it a connection.
      *
-     * @param onEnd called once, when the transfer is dropped; it must not call back into this object
+     * @param onEnd called once, when the transfer ends for any reason; it must not call back into this object
      */
     IncomingSnapshot(
             GrpcSettings config,
@@ -134,7 +134,7 @@ final class IncomingSnapshot {
         return wasAttached && source == null && stage != Stage.STORED;
     }
 
-    /** Whether data is still missing. */
+    /** Returns whether the snapshot is still being received. */
     boolean isIncomplete() {
         return stage == Stage.RECEIVING;
     }
@@ -142,7 +142,7 @@ final class IncomingSnapshot {
     /**
      * Continues this transfer on a new connection, which replaces the previous one.
      *
-     * @return the reply that tells the sender how much has been received, or null if the transfer has been dropped
+     * @return the reply that tells the sender how much has been received, or null if the transfer has already ended
      */
     synchronized @Nullable SnapshotReply attach(SnapshotReceiver newSource, SnapshotHead head) throws StorageException {
         if (stage == Stage.DROPPED) {
@@ -176,7 +176,7 @@ final class IncomingSnapshot {
      *
      * @return true if the snapshot is complete and durable, and so ready for {@link #deliver}
      * @throws StatusException if {@code from} is no longer the current connection, or if the chunk is invalid for this
-     *     transfer. An invalid chunk also drops the transfer
+     *     transfer. An invalid chunk also aborts the transfer
      */
     synchronized boolean append(SnapshotReceiver from, SnapshotChunk chunk)
             throws StatusException, StorageException, IOException {
@@ -240,7 +240,10 @@ final class IncomingSnapshot {
         return Status.DATA_LOSS.withDescription(text).asException();
     }
 
-    /** Delivers a stored snapshot's message, retrying until the node accepts it, and then acknowledges it. */
+    /**
+     * Passes an InstallSnapshot message for the stored snapshot to the local Raft node, retrying until the node accepts
+     * the message. Then acknowledges the snapshot to its sender.
+     */
     void deliver() {
         if (unannounced) {
             try {
@@ -295,7 +298,7 @@ final class IncomingSnapshot {
         }
     }
 
-    /** Drops this transfer if it is incomplete and {@code from} is still its current connection. */
+    /** Aborts this transfer if the snapshot is incomplete, unless a newer connection has replaced {@code from}. */
     synchronized void dropIfPartial(SnapshotReceiver from) {
         if (source == from && stage == Stage.RECEIVING) {
             drop();
@@ -317,7 +320,7 @@ final class IncomingSnapshot {
         }
     }
 
-    /** Drops the transfer, and fails its current connection if there is one. */
+    /** Ends the transfer, and fails its current connection if there is one. */
     void abort(Status reason) {
         SnapshotReceiver receiver = source;
         drop();
@@ -326,7 +329,7 @@ final class IncomingSnapshot {
         }
     }
 
-    /** Ends the transfer and discards any uncommitted data. */
+    /** Ends the transfer, and discards the received data unless the complete snapshot has been stored. */
     synchronized void drop() {
         if (stage != Stage.DROPPED) {
             stage = Stage.DROPPED;
