@@ -311,7 +311,7 @@ public final class RaftHost implements AutoCloseable {
     public Optional<GroupStatus> status(String name) {
         return Optional.ofNullable(host.replicas().slot(name))
                 .filter(ReplicaLifecycleManager::concernsHost)
-                .map(slot -> host.status(List.of(slot), groups -> groups.get(0)).join());
+                .flatMap(slot -> host.status(List.of(slot), groups -> groups.stream().findFirst()).join());
     }
 
     /**

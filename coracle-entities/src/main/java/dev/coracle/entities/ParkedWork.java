@@ -46,7 +46,7 @@ public record ParkedWork(
      */
     public static final Instant WHEN_RESUMED = Instant.parse("9999-12-31T23:59:59Z");
 
-    /** Creates the description of a timer, a message or a compensating command. */
+    /** Creates a {@code ParkedWork} with an empty {@link #taskType}. */
     public ParkedWork(
             String id,
             String key,

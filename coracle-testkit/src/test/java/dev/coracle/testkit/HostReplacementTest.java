@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.Codec;
+import dev.coracle.GroupStatus;
 import dev.coracle.GroupType;
 import dev.coracle.HostClient;
+import dev.coracle.HostStatus;
 import dev.coracle.Member;
 import dev.coracle.RaftStatus;
 import dev.coracle.sim.SimDisk;
@@ -278,5 +280,21 @@ class HostReplacementTest {
         assertThat(group.node(leader).view().configuration().isJoint()).isTrue();
 
         assertThat(client.planRecovery("carts/0").join().survivor()).isIn(cluster.id(leader), cluster.id(target));
+    }
+
+    @Test
+    void aStatusDuringADrainReportsNoStoppedReplica() {
+        found(6, 12);
+        var drained = client.drain(cluster.id(0));
+        Duration end = processes.time().plus(LIMIT);
+        while (!drained.isDone()) {
+            assertThat(processes.time()).isLessThan(end);
+            HostStatus status = cluster.host(0).status();
+            assertThat(status.groups()).noneMatch(group -> group.state() == GroupStatus.State.STOPPED);
+            if (status.groups().isEmpty()) {
+                break;
+            }
+        }
+        drained.join();
     }
 }

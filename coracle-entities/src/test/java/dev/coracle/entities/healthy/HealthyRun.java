@@ -314,11 +314,6 @@ final class HealthyRun implements AutoCloseable {
         }
         for (GroupStatus replica : status.get().groups()) {
             String name = replica.name() + " on host " + host.id();
-            if (replica.problem().orElse("").endsWith("its group no longer runs on this host")) {
-                // A move ended during the status request. The replica must disappear from a later status.
-                unfinished.put(name, replica);
-                continue;
-            }
             assertThat(replica.state())
                     .as("%s after %s: %s", name, event, replica.problem())
                     .isNotEqualTo(GroupStatus.State.STOPPED);

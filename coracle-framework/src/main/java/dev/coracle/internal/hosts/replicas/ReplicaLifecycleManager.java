@@ -448,6 +448,11 @@ public final class ReplicaLifecycleManager {
         return current == null || current.concerns(host);
     }
 
+    /** Returns whether the group has been deleted, or runs only on other hosts. */
+    boolean isRemoved() {
+        return deleted || !concernsHost();
+    }
+
     /**
      * Returns the last status ({@code NodeView}) that this replica's most recently started Raft node has published, or
      * null if there is no such node.

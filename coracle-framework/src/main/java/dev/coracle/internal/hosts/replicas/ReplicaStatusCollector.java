@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Collects the status of a host's replicas. Thread-safe. */
@@ -38,13 +39,16 @@ public final class ReplicaStatusCollector {
         this.clock = clock;
     }
 
-    /** Returns a future that completes by the deadline with a status sample of each replica. It never fails. */
+    /**
+     * Returns a future that completes by the deadline with a status sample of each replica, and never fails. Replicas
+     * that are deleted or moved to another host in the meantime are omitted, because their stop is not a failure.
+     */
     public CompletableFuture<List<ReplicaStatusSample>> ask(List<ReplicaLifecycleManager> slots, long deadlineNanos) {
         List<CompletableFuture<ReplicaStatusSample>> samples =
                 slots.stream().map(slot -> ask(slot, deadlineNanos)).toList();
         CompletableFuture<List<ReplicaStatusSample>> all = CompletableFuture.allOf(
                         samples.toArray(CompletableFuture<?>[]::new))
-                .thenApply(done -> samples.stream().map(CompletableFuture::join).toList());
+                .thenApply(done -> IntStream.range(0, slots.size()).filter(i -> !slots.get(i).isRemoved()).mapToObj(i -> samples.get(i).join()).toList());
         if (!all.isDone()) {
             // Enforce the deadline with a timer, because a replica whose event loop hangs never responds or reports a
             // timeout. The timer's action is replaced by a no-op once all replicas have responded, so that the pending
