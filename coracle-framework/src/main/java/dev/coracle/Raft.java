@@ -14,7 +14,7 @@ import dev.coracle.internal.effects.leader.OutboxAdminClient;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.hosts.replicas.ReplicaCallHandler;
 import dev.coracle.internal.hosts.replicas.UncreatedReplicaPlaceholder;
-import dev.coracle.internal.member.GroupMemberAssembler;
+import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.membership.LeaveJointConsensusTask;
 import dev.coracle.internal.membership.RemoveMemberTask;
 import dev.coracle.internal.membership.TransferLeadershipTask;
@@ -73,13 +73,13 @@ import org.jspecify.annotations.Nullable;
 public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         implements Proposer<C, R>, AutoCloseable {
     // Exactly one of the next two fields is non-null.
-    private final @Nullable GroupMemberAssembler<C, R, S> own;
+    private final @Nullable RaftMemberComponents<C, R, S> own;
     private final @Nullable UncreatedReplicaPlaceholder<C, R, S> pending;
 
     /** Whether this is a replica on a {@link RaftHost}, which then manages the group's membership. */
     private final boolean hosted;
 
-    Raft(GroupMemberAssembler<C, R, S> engine, boolean hosted) {
+    Raft(RaftMemberComponents<C, R, S> engine, boolean hosted) {
         this.own = engine;
         this.pending = null;
         this.hosted = hosted;
@@ -123,7 +123,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      */
     @Override
     public CompletableFuture<R> propose(C command, Duration timeout) {
-        GroupMemberAssembler<C, R, S> engine = running();
+        RaftMemberComponents<C, R, S> engine = running();
         return engine == null ? notRunning() : engine.commands().propose(command, timeout);
     }
 
@@ -213,7 +213,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      */
     public <T extends @Nullable Object> CompletableFuture<T> read(
             Consistency consistency, Function<? super S, ? extends T> query, Duration timeout) {
-        GroupMemberAssembler<C, R, S> engine = running();
+        RaftMemberComponents<C, R, S> engine = running();
         return engine == null ? notRunning() : engine.reads().read(consistency, query, timeout);
     }
 
@@ -225,7 +225,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * @return a future that completes with the state machine's response
      */
     public CompletableFuture<R> query(C question, Duration timeout) {
-        GroupMemberAssembler<C, R, S> engine = running();
+        RaftMemberComponents<C, R, S> engine = running();
         return engine == null ? notRunning() : engine.query(question, timeout, false);
     }
 
@@ -237,7 +237,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * @return a future that completes with the state machine's response
      */
     public CompletableFuture<R> poll(C question, Duration timeout) {
-        GroupMemberAssembler<C, R, S> engine = running();
+        RaftMemberComponents<C, R, S> engine = running();
         return engine == null ? notRunning() : engine.query(question, timeout, true);
     }
 
@@ -413,7 +413,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         return request(engine -> verify(engine, timeout));
     }
 
-    private CompletableFuture<Verification> verify(GroupMemberAssembler<C, R, S> engine, Duration timeout) {
+    private CompletableFuture<Verification> verify(RaftMemberComponents<C, R, S> engine, Duration timeout) {
         PendingRequestTracker requests = engine.requests();
         ClusterStateVerifier verifier = engine.newVerifier(requests.deadline(timeout));
         RequestPromise<Verification> promise = requests.newPromise();
@@ -666,20 +666,20 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * {@linkplain RaftHost#pendingReplica placeholder} for a replica that has not started yet. A non-null result never
      * changes.
      */
-    private @Nullable GroupMemberAssembler<C, R, S> running() {
+    private @Nullable RaftMemberComponents<C, R, S> running() {
         return pending == null ? own : pending.engine();
     }
 
-    GroupMemberAssembler<C, R, S> engine() {
-        GroupMemberAssembler<C, R, S> engine = running();
+    RaftMemberComponents<C, R, S> engine() {
+        RaftMemberComponents<C, R, S> engine = running();
         if (engine == null) {
             throw Objects.requireNonNull(pending).notRunning();
         }
         return engine;
     }
 
-    private GroupMemberAssembler<?, ?, ?> engineOrRoot() {
-        GroupMemberAssembler<C, R, S> engine = running();
+    private RaftMemberComponents<?, ?, ?> engineOrRoot() {
+        RaftMemberComponents<C, R, S> engine = running();
         return engine == null ? Objects.requireNonNull(pending).root() : engine;
     }
 
@@ -696,8 +696,8 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     }
 
     private <T extends @Nullable Object> CompletableFuture<T> request(
-            Function<GroupMemberAssembler<C, R, S>, CompletableFuture<T>> start) {
-        GroupMemberAssembler<C, R, S> engine = running();
+            Function<RaftMemberComponents<C, R, S>, CompletableFuture<T>> start) {
+        RaftMemberComponents<C, R, S> engine = running();
         return engine == null ? this.<T>notRunning() : start.apply(engine);
     }
 
@@ -710,7 +710,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * method can therefore wait for the result without a deadlock.
      */
     private <T extends @Nullable Object> CompletableFuture<T> inspect(
-            BiConsumer<GroupMemberAssembler<C, R, S>, Reply<T>> start) {
+            BiConsumer<RaftMemberComponents<C, R, S>, Reply<T>> start) {
         return this.<T>request(engine -> {
             RequestPromise<T> promise = engine.callbacks().newUnguardedPromise();
             start.accept(engine, engine.requests().newRequest(promise, 0));

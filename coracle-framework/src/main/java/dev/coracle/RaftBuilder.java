@@ -8,8 +8,8 @@ import dev.coracle.effects.Topic;
 import dev.coracle.internal.application.ExceptionCatchingRequestObserver;
 import dev.coracle.internal.application.ExceptionCatchingStorageObserver;
 import dev.coracle.internal.base.AddressValidator;
-import dev.coracle.internal.member.GroupMemberAssembler;
-import dev.coracle.internal.process.ServerProcessAssembler;
+import dev.coracle.internal.member.RaftMemberComponents;
+import dev.coracle.internal.process.ServerProcessComponents;
 import dev.coracle.internal.settings.EventPublisherRegistration;
 import dev.coracle.internal.settings.LogEntryToSkip;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -894,7 +894,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
             // that the member cannot adopt a different one from the cluster that it joins.
             checked.dialect = Dialect.NATIVE;
         }
-        return running(ServerProcessAssembler.start(checked, world).root(), world);
+        return running(ServerProcessComponents.start(checked, world).root(), world);
     }
 
     /**
@@ -902,7 +902,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * keeps the JVM alive until the member stops.
      */
     static <C, R extends @Nullable Object, S extends StateMachine<C, R>> Raft<C, R, S> running(
-            GroupMemberAssembler<C, R, S> root, World world) {
+            RaftMemberComponents<C, R, S> root, World world) {
         Raft<C, R, S> started = new Raft<>(root, false);
         if (!root.settings().daemonThreads && world.threads() instanceof PlatformThreadWorkerFactory) {
             // One non-daemon thread is enough to keep the JVM alive, so the worker threads can remain daemons.

@@ -6,7 +6,7 @@ import dev.coracle.internal.application.ExceptionCatchingRequestObserver;
 import dev.coracle.internal.base.AddressValidator;
 import dev.coracle.internal.client.ClientRequestRouteProvider;
 import dev.coracle.internal.client.MemberAdminClient;
-import dev.coracle.internal.client.NullableResultUnwrapper;
+import dev.coracle.internal.client.NullableResultCodec;
 import dev.coracle.internal.client.StoreRpcCaller;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.SessionSequenceWindow;
@@ -324,7 +324,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         commands = new CommandSender<>(
                 new CommandSender.Options<>(
                         codec,
-                        NullableResultUnwrapper.around(builder.results, origin.cluster()),
+                        NullableResultCodec.around(builder.results, origin.cluster()),
                         builder.commandCheck,
                         command -> CommandAppendPreconditions.of(
                                 CompatibilityVersion.needed(command, codec, 0, commandVersion.applyAsInt(command)),

@@ -13,7 +13,7 @@ import dev.coracle.internal.hosts.replicas.GroupClientDependencies;
 import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
 import dev.coracle.internal.hosts.replicas.UncreatedReplicaPlaceholder;
 import dev.coracle.internal.hosts.root.RootGroupMembershipPolicy;
-import dev.coracle.internal.member.GroupMemberAssembler;
+import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.membership.RemoveMemberTask;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.settings.GroupTypeSettings;
@@ -141,7 +141,7 @@ public final class RaftHost implements AutoCloseable {
     public <C, R extends @Nullable Object, S extends StateMachine<C, R>> Optional<Raft<C, R, S>> replica(
             String name, GroupType<C, R, S> type) {
         return Optional.ofNullable(
-                        (GroupMemberAssembler<C, R, S>) slot(name, type).running())
+                        (RaftMemberComponents<C, R, S>) slot(name, type).running())
                 .map(engine -> new Raft<>(engine, true));
     }
 
@@ -177,7 +177,7 @@ public final class RaftHost implements AutoCloseable {
     }
 
     static <C, R extends @Nullable Object, S extends StateMachine<C, R>> void startService(
-            GroupMemberAssembler<C, R, S> engine) {
+            RaftMemberComponents<C, R, S> engine) {
         GroupService<C, R, S> service = serviceOf(engine);
         if (service != null) {
             service.start(new Raft<>(engine, true));
@@ -186,7 +186,7 @@ public final class RaftHost implements AutoCloseable {
 
     @SuppressWarnings("unchecked") // The replica and its service share one GroupType, so the cast is safe.
     private static <C, R extends @Nullable Object, S extends StateMachine<C, R>> @Nullable
-            GroupService<C, R, S> serviceOf(GroupMemberAssembler<C, R, S> engine) {
+            GroupService<C, R, S> serviceOf(RaftMemberComponents<C, R, S> engine) {
         return (GroupService<C, R, S>) engine.settings().service;
     }
 
@@ -311,7 +311,9 @@ public final class RaftHost implements AutoCloseable {
     public Optional<GroupStatus> status(String name) {
         return Optional.ofNullable(host.replicas().slot(name))
                 .filter(ReplicaLifecycleManager::concernsHost)
-                .flatMap(slot -> host.status(List.of(slot), groups -> groups.stream().findFirst()).join());
+                .flatMap(slot -> host.status(
+                                List.of(slot), groups -> groups.stream().findFirst())
+                        .join());
     }
 
     /**
@@ -371,7 +373,7 @@ public final class RaftHost implements AutoCloseable {
     public Map<String, Raft<?, ?, ?>> replicas() {
         Map<String, Raft<?, ?, ?>> running = new TreeMap<>();
         for (ReplicaLifecycleManager slot : host.replicas().own()) {
-            GroupMemberAssembler<?, ?, ?> engine = slot.running();
+            RaftMemberComponents<?, ?, ?> engine = slot.running();
             if (engine != null) {
                 running.put(slot.name(), new Raft<>(engine, true));
             }
@@ -386,7 +388,7 @@ public final class RaftHost implements AutoCloseable {
      * @throws IllegalArgumentException if the group is unknown to this host
      */
     public Optional<Raft<?, ?, ?>> replica(String name) {
-        GroupMemberAssembler<?, ?, ?> engine = slot(name).running();
+        RaftMemberComponents<?, ?, ?> engine = slot(name).running();
         return engine == null ? Optional.empty() : Optional.of(new Raft<>(engine, true));
     }
 
@@ -546,7 +548,7 @@ public final class RaftHost implements AutoCloseable {
 
     private void backupGroup(String name, long id, OutputStream out) throws IOException, StorageException {
         ReplicaLifecycleManager slot = host.replicas().slot(name, id);
-        GroupMemberAssembler<?, ?, ?> engine = slot == null ? null : slot.running();
+        RaftMemberComponents<?, ?, ?> engine = slot == null ? null : slot.running();
         if (engine == null) {
             throw notRunning(name);
         }

@@ -2,13 +2,13 @@ package dev.coracle;
 
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.SessionSequenceWindow;
-import dev.coracle.internal.member.GroupMemberAssembler;
+import dev.coracle.internal.member.RaftMemberComponents;
 
 /** Opens the API's package-private parts to the tests of internal packages. */
 public final class Internals {
     private Internals() {}
 
-    public static GroupMemberAssembler<?, ?, ?> engine(Raft<?, ?, ?> raft) {
+    public static RaftMemberComponents<?, ?, ?> engine(Raft<?, ?, ?> raft) {
         return raft.engine();
     }
 

@@ -7,7 +7,7 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.directory.ClusterIdentityFile;
-import dev.coracle.internal.membership.JoinTicket;
+import dev.coracle.internal.membership.JoinClusterResponse;
 import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.state.AppliedEntryHashChain;
@@ -122,8 +122,8 @@ class MutatedEncodingsTest {
                 ROUNDS,
                 MemberVersionRpc.Answer::decode);
         ByteWriter ticket = new ByteWriter();
-        new JoinTicket(0x77, 3, 1, peers(), "store").write(ticket);
-        mutate(mutations, ticket.toByteArray(), ROUNDS, bytes -> JoinTicket.read(new ByteReader(bytes)));
+        new JoinClusterResponse(0x77, 3, 1, peers(), "store").write(ticket);
+        mutate(mutations, ticket.toByteArray(), ROUNDS, bytes -> JoinClusterResponse.read(new ByteReader(bytes)));
         mutate(
                 mutations,
                 LeaderTaskCodec.failure(new Failure(Failure.Kind.NOT_LEADER, 2, "node 2 leads")),

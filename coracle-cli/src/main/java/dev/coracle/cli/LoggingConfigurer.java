@@ -81,7 +81,7 @@ final class LoggingConfigurer {
         queue.setQueueSize(QUEUE_EVENTS);
         queue.setDiscardingThreshold(QUEUE_EVENTS / 8);
         queue.setMaxFlushTime(FLUSH_MILLIS);
-        queue.addFilter(new ClosedStreamFilter());
+        queue.addFilter(new GrpcDisconnectLogFilter());
         queue.addAppender(console);
         queue.start();
 

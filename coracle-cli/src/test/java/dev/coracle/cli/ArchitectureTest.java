@@ -256,9 +256,9 @@ class ArchitectureTest {
 
     @Test
     void onlyTheEntryPointsAndTheHostKnowAnEngine() {
-        assertThat(usersOf(".internal.process.ServerProcessAssembler"))
+        assertThat(usersOf(".internal.process.ServerProcessComponents"))
                 .containsOnly("RaftBuilder", "RootContext", "RunningHost");
-        assertThat(MAIN.get(ROOT + ".internal.member.GroupMemberAssembler").getDirectDependenciesToSelf())
+        assertThat(MAIN.get(ROOT + ".internal.member.RaftMemberComponents").getDirectDependenciesToSelf())
                 .extracting(dependency -> dependency.getOriginClass().getName())
                 .isNotEmpty()
                 .allMatch(name -> name.matches(ROOT + "\\.(Raft|RaftBuilder|RaftHost|internal\\."
@@ -268,7 +268,7 @@ class ArchitectureTest {
     @Test
     void aGroupReachesWhatAProcessHasOnceOnlyThroughItsContext() {
         assertThat(pathsToTheHost("Raft")).isEmpty();
-        assertThat(pathsToTheHost("RaftBuilder")).contains("RaftBuilder > ServerProcessAssembler");
+        assertThat(pathsToTheHost("RaftBuilder")).contains("RaftBuilder > ServerProcessComponents");
         assertThat(pathsToTheHost("internal.version.ClusterMinimumVersionRaiser"))
                 .contains("ClusterMinimumVersionRaiser > DataDirectoryDowngradeGuard > DataDirectory");
     }

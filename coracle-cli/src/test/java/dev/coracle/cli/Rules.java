@@ -136,7 +136,7 @@ record Rules(String root) {
                 root + ".internal.world.DedicatedThreadWorker",
                 root + ".internal.future.RequestPromise",
                 root + ".internal.world.CallbackThreadPool",
-                root + ".internal.application.InitialSnapshotRegistry",
+                root + ".internal.application.StateMachineInitialStateRegistry",
                 // Only TestEntities draws IDs from this class. A simulated member supplies its own environment.
                 root + ".entities.internal.services.UnitTestShardEnvironment",
                 root + ".testkit.internal.base.Coroutine");

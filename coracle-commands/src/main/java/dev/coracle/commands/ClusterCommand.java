@@ -283,7 +283,8 @@ public final class ClusterCommand implements Runnable {
                 throw new IllegalArgumentException(
                         "--without-groups: give --publish and --small-revisions to restore-groups instead");
             }
-            LastEventPrinter events = new LastEventPrinter(spec.commandLine().getOut(), options.publishes());
+            LastSurvivingEventPrinter events =
+                    new LastSurvivingEventPrinter(spec.commandLine().getOut(), options.publishes());
             FailedRestoreCleanup undo = new FailedRestoreCleanup(directory);
             BackupFileReader in = new BackupFileReader(file);
             try (in) {
@@ -358,7 +359,7 @@ public final class ClusterCommand implements Runnable {
                     "its last entry: term %s, index %d%n",
                     Long.toUnsignedString(survivor.last().term()),
                     survivor.last().index());
-            survivor.lastEvent().ifPresent(new LastEventPrinter(out, options.publishes()));
+            survivor.lastEvent().ifPresent(new LastSurvivingEventPrinter(out, options.publishes()));
             out.println("""
 
                     Take the survivor whose last entry has the highest term and, with equal terms, the highest index.

@@ -66,7 +66,7 @@ final class RecoverGroupCommand extends GroupAdminCommands.Operation {
     private void recoverOne(HostClient hosts, String group, PrintWriter out) {
         GroupRecovery plan = plan(hosts, group, out);
         ConfirmationPrompt.require("The other replicas are dropped for good.", "the group's name", group, yes);
-        recover(hosts, plan, new LastEventPrinter(out, false), out);
+        recover(hosts, plan, new LastSurvivingEventPrinter(out, false), out);
     }
 
     /**
@@ -85,7 +85,7 @@ final class RecoverGroupCommand extends GroupAdminCommands.Operation {
                 "their number",
                 String.valueOf(plans.size()),
                 yes || plans.isEmpty());
-        LastEventPrinter events = new LastEventPrinter(out, false);
+        LastSurvivingEventPrinter events = new LastSurvivingEventPrinter(out, false);
         int recovered = 0;
         for (GroupRecovery plan : plans) {
             recovered += attempt(plan.group(), out, () -> recover(hosts, plan, events, out)) ? 1 : 0;
@@ -115,7 +115,8 @@ final class RecoverGroupCommand extends GroupAdminCommands.Operation {
         return plan;
     }
 
-    private static void recover(HostClient hosts, GroupRecovery plan, LastEventPrinter events, PrintWriter out) {
+    private static void recover(
+            HostClient hosts, GroupRecovery plan, LastSurvivingEventPrinter events, PrintWriter out) {
         GroupRecovery done = ClusterConnectionOptions.await(hosts.recover(plan.group(), events));
         if (!done.equals(plan)) {
             out.println("the replicas have changed meanwhile: " + done.text());

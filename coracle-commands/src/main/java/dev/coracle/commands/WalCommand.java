@@ -162,7 +162,7 @@ public final class WalCommand implements Runnable {
                 throw new ParameterException(
                         spec.commandLine(), "SNAPDIR: " + directory + " is a host's directory, so leave it out");
             }
-            return HostFileVerifier.verify(disk, directory);
+            return HostDataDirectoryVerifier.verify(disk, directory);
         }
         WalVerify.Report report = WalVerify.verify(disk, directory, snapshots);
         Optional<String> damage = report.usable()

@@ -1,9 +1,9 @@
 package dev.coracle.entities;
 
 import dev.coracle.HostClient;
-import dev.coracle.entities.internal.client.ClusterFreezer;
 import dev.coracle.entities.internal.client.EntityExporter;
 import dev.coracle.entities.internal.client.EntityImporter;
+import dev.coracle.entities.internal.client.EntityWritePauseClient;
 import dev.coracle.entities.internal.client.ExportImportRequestSender;
 import java.io.IOException;
 import java.io.InputStream;
@@ -30,11 +30,11 @@ public final class EntityTransfer {
     public record Summary(long items, boolean isFrozen) {}
 
     private final HostClient client;
-    private final ClusterFreezer freezer;
+    private final EntityWritePauseClient freezer;
 
     private EntityTransfer(HostClient client) {
         this.client = client;
-        freezer = new ClusterFreezer(client);
+        freezer = new EntityWritePauseClient(client);
     }
 
     /** Returns the export and import operations of the cluster that the client is connected to. */

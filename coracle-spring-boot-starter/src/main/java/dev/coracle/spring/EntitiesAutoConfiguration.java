@@ -35,15 +35,15 @@ class EntitiesAutoConfiguration {
 
     // This bean supplies Spring beans to entities. An application that builds its own RaftHost can inject it and pass
     // it to EntityHost.container().
-    @Bean(EntityBeanContainer.BEAN_NAME)
+    @Bean(EntityServiceBeanProvider.BEAN_NAME)
     @ConditionalOnBean(RaftHost.class)
-    EntityBeanContainer coracleEntityBeanContainer(ConfigurableApplicationContext context) {
-        return new EntityBeanContainer(context);
+    EntityServiceBeanProvider coracleEntityBeanContainer(ConfigurableApplicationContext context) {
+        return new EntityServiceBeanProvider(context);
     }
 
     @Bean
     @ConditionalOnBean(RaftHostAutoConfiguration.class)
-    EntityGroupTypes coracleEntityGroups(List<EntityType<?>> types, EntityBeanContainer container) {
+    EntityGroupTypes coracleEntityGroups(List<EntityType<?>> types, EntityServiceBeanProvider container) {
         return new EntityGroupTypes(
                 types.stream().<GroupType<?, ?, ?>>map(EntityType::groupType).toList(),
                 builder -> EntityHost.of(builder).container(container));

@@ -64,7 +64,7 @@ class HostActuatorAutoConfiguration {
         @ConditionalOnAvailableEndpoint
         StatusEndpoint coracleHostEndpoint(
                 RaftHost host,
-                ObjectProvider<HostObserver> observer,
+                ObjectProvider<HostMetricsObserverHolder> observer,
                 ObjectProvider<StoreStatusPageSupplier> store,
                 Environment environment) {
             StoreStatusPageSupplier ofStore = store.getIfAvailable();
@@ -72,7 +72,9 @@ class HostActuatorAutoConfiguration {
             // information, and also the locks.
             boolean showsLocks = ofStore != null && host.groups().containsKey(Store.GROUP);
             return new StatusEndpoint(
-                    showsLocks ? null : new StatusPage(host, HostObserver.of(observer)), ofStore, environment);
+                    showsLocks ? null : new StatusPage(host, HostMetricsObserverHolder.of(observer)),
+                    ofStore,
+                    environment);
         }
     }
 
@@ -82,12 +84,13 @@ class HostActuatorAutoConfiguration {
     @ConditionalOnMissingBean(StorageObserver.class)
     static class Metrics {
         @Bean
-        HostObserver coracleHostObserver() {
-            return new HostObserver(new MemberObserver());
+        HostMetricsObserverHolder coracleHostObserver() {
+            return new HostMetricsObserverHolder(new MemberObserver());
         }
 
         @Bean
-        RaftMetrics coracleMetrics(RaftHost host, HostObserver observer, ObjectProvider<StoreMemberHolder> store) {
+        RaftMetrics coracleMetrics(
+                RaftHost host, HostMetricsObserverHolder observer, ObjectProvider<StoreMemberHolder> store) {
             boolean hasSeparateStore = store.stream().anyMatch(member -> member.raft() != null);
             return new RaftMetrics(
                     host,

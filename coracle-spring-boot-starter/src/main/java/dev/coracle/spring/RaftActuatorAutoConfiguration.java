@@ -114,7 +114,7 @@ class RaftActuatorAutoConfiguration {
      */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(MeterBinder.class)
-    @ConditionalOnMissingBean({StorageObserver.class, HostObserver.class})
+    @ConditionalOnMissingBean({StorageObserver.class, HostMetricsObserverHolder.class})
     static class Metrics {
         @Bean
         MemberObserver coracleMemberObserver() {

@@ -37,8 +37,8 @@ import org.springframework.core.env.Environment;
 @Import(PublisherLifecycleGuard.class)
 public class RaftAutoConfiguration {
     @Bean
-    static DiskMachineBeans coracleDiskMachines() {
-        return new DiskMachineBeans();
+    static StateMachineDoubleCloseGuard coracleDiskMachines() {
+        return new StateMachineDoubleCloseGuard();
     }
 
     @Bean

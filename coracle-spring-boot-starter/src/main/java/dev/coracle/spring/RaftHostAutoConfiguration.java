@@ -77,7 +77,7 @@ public class RaftHostAutoConfiguration {
             ObjectProvider<RequestObserver> requestObserver,
             ObjectProvider<PublisherBean<?>> publishers,
             PublisherLifecycleGuard gate,
-            ObjectProvider<HostObserver> metrics,
+            ObjectProvider<HostMetricsObserverHolder> metrics,
             ObjectProvider<RaftHostCustomizer> customizers) {
         try {
             boolean isCustomized = customizers.stream().findAny().isPresent();

@@ -77,18 +77,18 @@ class StoreActuatorAutoConfiguration {
         StoreStatusPageSupplier coracleStorePage(
                 Store store,
                 StoreMemberHolder member,
-                ObjectProvider<StoreObserver> observer,
+                ObjectProvider<StoreMetricsObserverHolder> observer,
                 ObjectProvider<RaftHost> hosts,
-                ObjectProvider<HostObserver> hostObserver) {
+                ObjectProvider<HostMetricsObserverHolder> hostObserver) {
             RaftHost host = hosts.getIfUnique();
             StatusPage page;
             if (member.raft() != null) {
                 page = StoreStatusPage.of(
                         store,
-                        observer.getIfUnique(() -> new StoreObserver(new MemberObserver()))
+                        observer.getIfUnique(() -> new StoreMetricsObserverHolder(new MemberObserver()))
                                 .observer());
             } else if (host != null && host.groups().containsKey(Store.GROUP)) {
-                page = StoreStatusPage.of(store, host, HostObserver.of(hostObserver));
+                page = StoreStatusPage.of(store, host, HostMetricsObserverHolder.of(hostObserver));
             } else {
                 page = null;
             }
@@ -132,8 +132,8 @@ class StoreActuatorAutoConfiguration {
     @ConditionalOnClass(MeterBinder.class)
     static class Metrics {
         @Bean
-        StoreObserver coracleStoreObserver() {
-            return new StoreObserver(new MemberObserver());
+        StoreMetricsObserverHolder coracleStoreObserver() {
+            return new StoreMetricsObserverHolder(new MemberObserver());
         }
 
         @Bean
@@ -144,7 +144,9 @@ class StoreActuatorAutoConfiguration {
 
         @Bean
         MeterBinder coracleStoreMemberMetrics(
-                StoreMemberHolder member, StoreObserver observer, ObjectProvider<HostObserver> host) {
+                StoreMemberHolder member,
+                StoreMetricsObserverHolder observer,
+                ObjectProvider<HostMetricsObserverHolder> host) {
             Raft<?, ?, ?> raft = member.raft();
             return raft == null
                     ? registry -> {}

@@ -71,7 +71,7 @@ public class StoreAutoConfiguration {
                 ObjectProvider<SslBundles> bundles,
                 ObjectProvider<StoreGroupTypeSupplier> group,
                 ObjectProvider<RaftHost> host,
-                ObjectProvider<StoreObserver> observer) {
+                ObjectProvider<StoreMetricsObserverHolder> observer) {
             closeAfterExecutors(BEAN, beans);
             RaftProperties properties = shared.store();
             try {

@@ -47,7 +47,7 @@ public final class ResettableStateMachine<C, R extends @Nullable Object> impleme
     public ResettableStateMachine(StateMachine<C, R> machine, StateMachine<C, R> delegate) {
         this.machine = machine;
         this.delegate = delegate;
-        this.initial = InitialSnapshotRegistry.ofProcess().of(machine);
+        this.initial = StateMachineInitialStateRegistry.ofProcess().of(machine);
         this.onDisk = machine instanceof DiskStateMachine || delegate instanceof DiskStateMachine;
     }
 

@@ -250,7 +250,7 @@ public final class ConsistentBackupSender implements AutoCloseable {
             reply.failed(failure);
         };
         Consumer<BackupSource.Opened> onOpened = opened -> {
-            BackupSource.Opened snapshot = VersionedSnapshotSource.original(opened);
+            BackupSource.Opened snapshot = VersionRaisingSnapshotSource.original(opened);
             release(cut.parts.put(group, new Part(source, hold, snapshot)));
             cut.usedNanos = timing.nanoTime();
             cut.opening.decrementAndGet();

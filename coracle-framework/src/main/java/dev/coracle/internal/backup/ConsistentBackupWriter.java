@@ -59,7 +59,7 @@ public final class ConsistentBackupWriter {
     private final BackupSourceClient hosts;
     private final GroupCatalogueState first;
     private final BackupGroupFilter selection;
-    private final BackupPartTracker parts;
+    private final PerGroupBackupTracker parts;
     private final Map<GroupMetadata, Integer> pauses = new HashMap<>();
     private GroupCatalogueState catalogue;
     private boolean holding;
@@ -76,7 +76,7 @@ public final class ConsistentBackupWriter {
         this.first = catalogue;
         this.catalogue = catalogue;
         this.selection = selection;
-        parts = new BackupPartTracker(hosts, number);
+        parts = new PerGroupBackupTracker(hosts, number);
     }
 
     /**

@@ -12,7 +12,7 @@ import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.hosts.replicas.LocalReplicaRegistry;
 import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
-import dev.coracle.internal.member.GroupMemberAssembler;
+import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Clock;
 import dev.coracle.node.RaftNode;
@@ -86,7 +86,7 @@ record GroupBackupCallHandler(
 
     private void sendGroup(ByteReader in, Responder responder) throws MalformedException {
         ReplicaLifecycleManager slot = replicas.slot(in.text("group"));
-        GroupMemberAssembler<?, ?, ?> replica = slot == null ? null : slot.serving();
+        RaftMemberComponents<?, ?, ?> replica = slot == null ? null : slot.serving();
         sender.handle(replica == null ? null : replica.backups(), in, responder);
     }
 }

@@ -16,7 +16,7 @@ import dev.coracle.internal.hosts.replicas.ReplicaStatusSample;
 import dev.coracle.internal.hosts.root.LeaderBalancer;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.MembershipAndLeaderTracker;
-import dev.coracle.internal.member.GroupMemberAssembler;
+import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.GroupLocations;
 import dev.coracle.internal.rpc.ReceiverIdCheck;
@@ -128,7 +128,7 @@ final class ReplicaManagementRpcHandler {
 
     private long leaderHost(String group) {
         ReplicaLifecycleManager slot = replicas.slot(group);
-        GroupMemberAssembler<?, ?, ?> running = slot == null ? null : slot.running();
+        RaftMemberComponents<?, ?, ?> running = slot == null ? null : slot.running();
         return running == null ? 0 : ReplicaMetadata.hostOf(running.node().leader());
     }
 

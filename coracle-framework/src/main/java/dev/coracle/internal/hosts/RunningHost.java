@@ -24,10 +24,10 @@ import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
 import dev.coracle.internal.hosts.replicas.ReplicaStatusCollector;
 import dev.coracle.internal.hosts.replicas.ReplicaStatusSample;
 import dev.coracle.internal.hosts.root.ReplicaPlacementCoordinator;
-import dev.coracle.internal.member.GroupMemberAssembler;
 import dev.coracle.internal.member.MemberThreadsAndListeners;
+import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.member.RaftNodeStarter;
-import dev.coracle.internal.process.ServerProcessAssembler;
+import dev.coracle.internal.process.ServerProcessComponents;
 import dev.coracle.internal.settings.GroupTypeSettings;
 import dev.coracle.internal.settings.HostResourceBudgets;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -56,7 +56,7 @@ import java.util.stream.Stream;
 
 /** Starts a host and its groups, and serves the requests that involve more than one group. Thread-safe. */
 public final class RunningHost {
-    private final GroupMemberAssembler<?, ?, ?> root;
+    private final RaftMemberComponents<?, ?, ?> root;
     private final MemberThreadsAndListeners resources;
     private final ReplicaPlacementCoordinator placement;
     private final LocalReplicaRegistry replicas;
@@ -65,7 +65,7 @@ public final class RunningHost {
     private final GroupAdminOperations admin;
     private final World.Threads threads;
 
-    private RunningHost(HostAssembler.Parts parts, World.Threads threads) {
+    private RunningHost(MultiGroupHostComponents.Parts parts, World.Threads threads) {
         root = parts.root();
         resources = parts.resources();
         placement = parts.placement();
@@ -87,7 +87,7 @@ public final class RunningHost {
             MemberConfiguration<GroupCatalogueCommand, String, GroupCatalogue> settings,
             GroupDeclarations declarations,
             BiFunction<GroupTypeSettings<?, ?, ?>, String, MemberConfiguration<?, ?, ?>> newReplica,
-            Consumer<GroupMemberAssembler<?, ?, ?>> onReplicaStarted,
+            Consumer<RaftMemberComponents<?, ?, ?>> onReplicaStarted,
             World world)
             throws StartException, StorageException {
         ValidatedGroupDeclarations declared = new ValidatedGroupDeclarations(declarations, newReplica);
@@ -101,12 +101,12 @@ public final class RunningHost {
         if (ofRoot.storageObserver instanceof ExceptionCatchingStorageObserver observer) {
             ofRoot.storageObserver = observer.forRootGroup();
         }
-        HostAssembler hosting =
-                new HostAssembler(settings, world, declared, settings.machine, budgets, onReplicaStarted);
+        MultiGroupHostComponents hosting =
+                new MultiGroupHostComponents(settings, world, declared, settings.machine, budgets, onReplicaStarted);
         RunningHost host = null;
         boolean started = false;
         try {
-            ServerProcessAssembler.start(ofRoot, hosting.rootWorld(), hosting);
+            ServerProcessComponents.start(ofRoot, hosting.rootWorld(), hosting);
             host = new RunningHost(hosting.parts(), world.threads());
             host.startGroups(hosting, declared.entries(), settings.startTimeoutNanos());
             started = true;
@@ -128,7 +128,7 @@ public final class RunningHost {
      * Declares the application's groups, and waits for their local replicas to start. Does not wait for other hosts,
      * which may be down.
      */
-    private void startGroups(HostAssembler hosting, List<GroupDeclaration> declarations, long timeoutNanos)
+    private void startGroups(MultiGroupHostComponents hosting, List<GroupDeclaration> declarations, long timeoutNanos)
             throws StartException, StorageException {
         CompletableFuture<String> declared = placement.declarers().declare(declarations);
         var unused = declared.thenAccept(result -> {
@@ -172,7 +172,7 @@ public final class RunningHost {
         return due;
     }
 
-    public GroupMemberAssembler<?, ?, ?> root() {
+    public RaftMemberComponents<?, ?, ?> root() {
         return root;
     }
 

@@ -17,10 +17,10 @@ import dev.coracle.internal.command.ProposeTask;
 import dev.coracle.internal.command.QueryRunner;
 import dev.coracle.internal.command.QueryTask;
 import dev.coracle.internal.command.StateMachineCallTask;
+import dev.coracle.internal.effects.leader.DecidingStateMachineRunner;
 import dev.coracle.internal.effects.leader.DeliverMessagesTask;
 import dev.coracle.internal.effects.leader.InterGroupMessageBatch;
 import dev.coracle.internal.effects.leader.InterGroupMessageReceiver;
-import dev.coracle.internal.effects.leader.LeaderCallBatchProcessor;
 import dev.coracle.internal.effects.leader.OutboxAdminRequestHandler;
 import dev.coracle.internal.effects.leader.OutboxAdminTask;
 import dev.coracle.internal.effects.leader.OutboxAndTimerQueryTask;
@@ -90,7 +90,7 @@ final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
     private final MemberToLeaderRequestRouter route;
     private final CommandVersionGate gate;
     private final QueryRunner<C, R> queries;
-    private final @Nullable LeaderCallBatchProcessor<C, R> decisions;
+    private final @Nullable DecidingStateMachineRunner<C, R> decisions;
     private final InterGroupMessageReceiver<?> messages;
     private final OutboxAdminRequestHandler effects;
 
@@ -102,7 +102,7 @@ final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
             MemberToLeaderRequestRouter route,
             CommandVersionGate gate,
             QueryRunner<C, R> queries,
-            @Nullable LeaderCallBatchProcessor<C, R> decisions,
+            @Nullable DecidingStateMachineRunner<C, R> decisions,
             InterGroupMessageReceiver<?> messages,
             OutboxAdminRequestHandler effects) {
         this.settings = settings;

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 /** Configures and runs a member's {@link RaftNode}, and closes its threads and its log. */
 final class RaftNodeRunner {
     private final MemberConfiguration<?, ?, ?> settings;
-    private final GroupProcessServiceProvider context;
+    private final ProcessWideServices context;
     private final MemberLogAndSnapshotStores stores;
     private final ReplicatedState<?, ?> replica;
     private final ResettableStateMachine<?, ?> machine;
@@ -52,7 +52,7 @@ final class RaftNodeRunner {
 
     RaftNodeRunner(
             MemberConfiguration<?, ?, ?> settings,
-            GroupProcessServiceProvider context,
+            ProcessWideServices context,
             MemberLogAndSnapshotStores stores,
             ReplicatedState<?, ?> replica,
             ResettableStateMachine<?, ?> machine,

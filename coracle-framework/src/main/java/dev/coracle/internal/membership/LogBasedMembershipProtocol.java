@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** The native membership protocol, in which the log records each member's ID, incarnation and address. */
-public final class LogBasedMembershipProtocol implements RootMembershipProtocol {
+public final class LogBasedMembershipProtocol implements RootGroupMembershipProtocol {
     private final ReplicatedState<?, ?> replica;
     private final DataDirectory directory;
     private final AddressAnnouncer announcer;

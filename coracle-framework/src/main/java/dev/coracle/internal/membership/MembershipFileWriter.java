@@ -62,14 +62,14 @@ public final class MembershipFileWriter {
     }
 
     /** Schedules a write of the current membership. */
-    public void persistSoon(RootMembershipProtocol protocol) {
+    public void persistSoon(RootGroupMembershipProtocol protocol) {
         // Coalesce writes. Each write uses the latest state, so one write after the last change is enough.
         if (persisting.compareAndSet(false, true)) {
             worker.execute(() -> persist(protocol));
         }
     }
 
-    private void persist(RootMembershipProtocol protocol) {
+    private void persist(RootGroupMembershipProtocol protocol) {
         long id = node.id();
         persisting.set(false);
         // Call hasReplayed() before reading the member table. If it returns true, the table is then certain to reflect
@@ -118,7 +118,7 @@ public final class MembershipFileWriter {
      * Schedules another attempt to write the cluster file, and lets the member keep running. An outdated cluster file
      * is safe, because the Raft log also records the membership.
      */
-    private void retryLater(RootMembershipProtocol protocol, StorageException cause) {
+    private void retryLater(RootGroupMembershipProtocol protocol, StorageException cause) {
         if (!waitsForRoom) {
             waitsForRoom = true;
             LOG.warn(

@@ -14,7 +14,7 @@ import java.util.SortedMap;
 
 /** Reserves an ID for a joining node, and returns that ID with the other data that the node needs to join. */
 public record ReserveMemberIdTask(String clusterName, String address, long incarnation)
-        implements LeaderTask<JoinTicket> {
+        implements LeaderTask<JoinClusterResponse> {
     @Override
     public CallKind kind() {
         return CallKind.JOIN_TICKET;
@@ -38,7 +38,7 @@ public record ReserveMemberIdTask(String clusterName, String address, long incar
     }
 
     @Override
-    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<JoinTicket> reply) {
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<JoinClusterResponse> reply) {
         String ownName = local.identity().clusterName();
         if (!ownName.equals(clusterName)) {
             reply.failed(ReplyCallbackFactory.refused(
@@ -54,20 +54,20 @@ public record ReserveMemberIdTask(String clusterName, String address, long incar
                         ReplyCallbackFactory.onDone(reply, id -> ticket(id, local, reply)));
     }
 
-    private static void ticket(long id, LeaderTaskContext local, Reply<JoinTicket> reply) {
+    private static void ticket(long id, LeaderTaskContext local, Reply<JoinClusterResponse> reply) {
         SortedMap<Long, String> peers = MemberIds.byId();
         local.replica().membership().table().members().forEach((member, known) -> peers.put(member, known.address()));
         GroupMemberIdentity leader = local.identity();
-        reply.done(new JoinTicket(leader.clusterId(), id, leader.id(), peers, leader.kind()));
+        reply.done(new JoinClusterResponse(leader.clusterId(), id, leader.id(), peers, leader.kind()));
     }
 
     @Override
-    public void writeResult(JoinTicket result, ByteWriter out) {
+    public void writeResult(JoinClusterResponse result, ByteWriter out) {
         result.write(out);
     }
 
     @Override
-    public JoinTicket readResult(ByteReader in) throws MalformedException {
-        return JoinTicket.read(in);
+    public JoinClusterResponse readResult(ByteReader in) throws MalformedException {
+        return JoinClusterResponse.read(in);
     }
 }

@@ -17,7 +17,7 @@ import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.local.MembershipAndLeaderTracker;
 import dev.coracle.internal.member.RaftNodeStarter;
 import dev.coracle.internal.membership.JoinTask;
-import dev.coracle.internal.membership.RootMembershipProtocol;
+import dev.coracle.internal.membership.RootGroupMembershipProtocol;
 import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.world.BlockingWaitUtils;
@@ -42,7 +42,7 @@ final class MemberStarter {
     private final RaftNodeStarter nodeStart;
     private final DeferredRaftNodeReference node;
     private final MembershipAndLeaderTracker members;
-    private final RootMembershipProtocol protocol;
+    private final RootGroupMembershipProtocol protocol;
     private final CompletableFuture<VoidResult> membershipApplied;
     private final MemberLifecycle lifecycle;
     private final Caller caller;
@@ -56,7 +56,7 @@ final class MemberStarter {
             RaftNodeStarter nodeStart,
             DeferredRaftNodeReference node,
             MembershipAndLeaderTracker members,
-            RootMembershipProtocol protocol,
+            RootGroupMembershipProtocol protocol,
             CompletableFuture<VoidResult> membershipApplied,
             MemberLifecycle lifecycle,
             Caller caller,

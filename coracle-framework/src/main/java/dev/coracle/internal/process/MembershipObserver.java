@@ -4,7 +4,7 @@ import dev.coracle.internal.local.DeferredNetworkReference;
 import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.member.GroupStateChangeDispatcher;
 import dev.coracle.internal.membership.MembershipFileWriter;
-import dev.coracle.internal.membership.RootMembershipProtocol;
+import dev.coracle.internal.membership.RootGroupMembershipProtocol;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.version.DataDirectoryDowngradeGuard;
@@ -17,7 +17,7 @@ final class MembershipObserver {
     private final long id;
     private final MemberAddressTracker contacts;
     private final DeferredNetworkReference network;
-    private final RootMembershipProtocol protocol;
+    private final RootGroupMembershipProtocol protocol;
     private final MembershipFileWriter recorder;
     private final DataDirectoryDowngradeGuard floor;
     private final GroupStateChangeDispatcher group;
@@ -29,7 +29,7 @@ final class MembershipObserver {
             long id,
             MemberAddressTracker contacts,
             DeferredNetworkReference network,
-            RootMembershipProtocol protocol,
+            RootGroupMembershipProtocol protocol,
             MembershipFileWriter recorder,
             DataDirectoryDowngradeGuard floor,
             GroupStateChangeDispatcher group) {

@@ -12,8 +12,8 @@ import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.identity.BootstrapDiscovery;
-import dev.coracle.internal.membership.JoinTicket;
-import dev.coracle.internal.raftify.RaftifyJoinTicket;
+import dev.coracle.internal.membership.JoinClusterResponse;
+import dev.coracle.internal.raftify.RaftifyJoinClusterResponse;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -165,11 +165,11 @@ final class NewMemberInitializer {
                     + " is not what " + addresses + " speak, " + ClusterIdentityFile.dialectText(detected));
         }
         if (detected == Dialect.RAFT_RS) {
-            RaftifyJoinTicket ticket = seeds.raftifyTicket(addresses, deadlineNanos);
+            RaftifyJoinClusterResponse ticket = seeds.raftifyTicket(addresses, deadlineNanos);
             List<Member> members = ticket.members();
             return file(detected, clusterIdOf(List.of()), ticket.id(), incarnation, members, addresses(members));
         }
-        JoinTicket ticket = seeds.ticket(addresses, incarnation, deadlineNanos);
+        JoinClusterResponse ticket = seeds.ticket(addresses, incarnation, deadlineNanos);
         if (!ApplicationKindCompatibility.mayShareCluster(settings.kind, ticket.kind())) {
             // The cluster runs a different kind of application. Normally the contacted member would have refused the
             // join. It misses the mismatch, however, if it runs an older release than its leader or does not know the

@@ -33,7 +33,7 @@ record RootGroupStorage(
         World world,
         DataDirectory directory,
         CodecSchemaFile shape,
-        HostStartupExtension hosting)
+        MultiGroupStartupHooks hosting)
         implements GroupStorage {
     /**
      * The capacity of an in-memory log, as a multiple of the size to which the log normally grows between snapshots.

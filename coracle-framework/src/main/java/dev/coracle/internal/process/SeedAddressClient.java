@@ -7,9 +7,9 @@ import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.identity.RemovedMemberStartupCheck;
-import dev.coracle.internal.membership.JoinTicket;
+import dev.coracle.internal.membership.JoinClusterResponse;
 import dev.coracle.internal.membership.ReserveMemberIdTask;
-import dev.coracle.internal.raftify.RaftifyJoinTicket;
+import dev.coracle.internal.raftify.RaftifyJoinClusterResponse;
 import dev.coracle.internal.request.RelayedRequest;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
@@ -152,18 +152,18 @@ final class SeedAddressClient {
                         : CompletableFuture.failedFuture(error));
     }
 
-    JoinTicket ticket(List<String> addresses, long incarnation, long deadlineNanos) throws StartException {
+    JoinClusterResponse ticket(List<String> addresses, long incarnation, long deadlineNanos) throws StartException {
         ReserveMemberIdTask task = new ReserveMemberIdTask(settings.clusterName, settings.ownAddress(), incarnation);
         try (Caller caller = newCaller()) {
-            CompletableFuture<JoinTicket> ticket =
+            CompletableFuture<JoinClusterResponse> ticket =
                     new RelayedRequest<>(caller, worker, world.clock(), addresses, task, deadlineNanos).begin();
             return BlockingWaitUtils.forTicket(world.threads(), ticket, stopped);
         }
     }
 
-    RaftifyJoinTicket raftifyTicket(List<String> addresses, long deadlineNanos) throws StartException {
+    RaftifyJoinClusterResponse raftifyTicket(List<String> addresses, long deadlineNanos) throws StartException {
         try (Caller caller = newCaller()) {
-            return RaftifyJoinTicket.request(
+            return RaftifyJoinClusterResponse.request(
                     world, worker, stopped, caller, addresses, settings.ownAddress(), deadlineNanos);
         }
     }

@@ -27,10 +27,10 @@ import dev.coracle.internal.command.ProposeTask;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.MembershipAndLeaderTracker;
 import dev.coracle.internal.membership.ChangeMembersTask;
-import dev.coracle.internal.membership.JoinTicket;
+import dev.coracle.internal.membership.JoinClusterResponse;
 import dev.coracle.internal.membership.LeaveJointConsensusTask;
 import dev.coracle.internal.membership.ReserveMemberIdTask;
-import dev.coracle.internal.membership.RootMembershipProtocol;
+import dev.coracle.internal.membership.RootGroupMembershipProtocol;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.RetryingRequest;
@@ -68,7 +68,7 @@ public final class RaftifyGrpcRequestHandler<C, R extends @Nullable Object> impl
     private final MembershipAndLeaderTracker view;
     private final LeaderRequestRouter route;
     private final CommandVersionGate gate;
-    private final RootMembershipProtocol protocol;
+    private final RootGroupMembershipProtocol protocol;
     private final MemberStatusProvider localStatus;
     private final SnapshotTaker snapshots;
     private final World.Worker worker;
@@ -80,7 +80,7 @@ public final class RaftifyGrpcRequestHandler<C, R extends @Nullable Object> impl
             MembershipAndLeaderTracker view,
             LeaderRequestRouter route,
             CommandVersionGate gate,
-            RootMembershipProtocol protocol,
+            RootGroupMembershipProtocol protocol,
             MemberStatusProvider localStatus,
             SnapshotTaker snapshots,
             World.Worker worker,
@@ -100,7 +100,7 @@ public final class RaftifyGrpcRequestHandler<C, R extends @Nullable Object> impl
     @Override
     public void requestId(RequestIdArgs args, Reply<RequestIdResponse> reply) {
         // A raftify request contains no cluster name, so assume that it is meant for this cluster.
-        LeaderTask<JoinTicket> task = new ReserveMemberIdTask(settings.clusterName, args.raftAddr(), 0);
+        LeaderTask<JoinClusterResponse> task = new ReserveMemberIdTask(settings.clusterName, args.raftAddr(), 0);
         sendToLeader(
                 task,
                 ticket -> {

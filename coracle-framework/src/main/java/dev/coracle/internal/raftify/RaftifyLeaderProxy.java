@@ -17,7 +17,7 @@ import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.membership.ChangeMembersTask;
-import dev.coracle.internal.membership.JoinTicket;
+import dev.coracle.internal.membership.JoinClusterResponse;
 import dev.coracle.internal.membership.LeaveJointConsensusTask;
 import dev.coracle.internal.membership.RemoveMemberTask;
 import dev.coracle.internal.membership.ReserveMemberIdTask;
@@ -105,7 +105,7 @@ public final class RaftifyLeaderProxy {
                 propose(command.data, deadlineNanos, (Reply<@Nullable Object>) reply);
             }
         } else if (task instanceof ReserveMemberIdTask request) {
-            reserve(request.address(), deadlineNanos, (Reply<JoinTicket>) reply);
+            reserve(request.address(), deadlineNanos, (Reply<JoinClusterResponse>) reply);
         } else if (task instanceof ChangeMembersTask request) {
             change(request.addresses(), request.changes(), deadlineNanos, (Reply<List<Long>>) reply);
         } else if (task instanceof RemoveMemberTask request) {
@@ -154,11 +154,11 @@ public final class RaftifyLeaderProxy {
     // ---- members
 
     /** Reserves an ID for a node that wants to join. */
-    private void reserve(String address, long deadlineNanos, Reply<JoinTicket> reply) {
+    private void reserve(String address, long deadlineNanos, Reply<JoinClusterResponse> reply) {
         onResponse(client.requestId(new RequestIdArgs(address), timeLeft(deadlineNanos)), reply, response -> {
             if (response.code() == ResultCode.OK && response.error().isEmpty()) {
                 try {
-                    reply.done(new JoinTicket(
+                    reply.done(new JoinClusterResponse(
                             directory.member().clusterId(),
                             response.reservedId(),
                             response.leaderId(),

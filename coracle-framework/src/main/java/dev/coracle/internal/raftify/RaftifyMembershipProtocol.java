@@ -13,7 +13,7 @@ import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.membership.LearnerPromoter;
 import dev.coracle.internal.membership.MemberRemovalHandler;
 import dev.coracle.internal.membership.MembershipFileWriter;
-import dev.coracle.internal.membership.RootMembershipProtocol;
+import dev.coracle.internal.membership.RootGroupMembershipProtocol;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.MemberTable;
@@ -32,7 +32,7 @@ import java.util.concurrent.CompletableFuture;
  * more than member IDs. Addresses come from the responses to join requests, from the context field of configuration
  * changes, and from other members.
  */
-public final class RaftifyMembershipProtocol implements RootMembershipProtocol {
+public final class RaftifyMembershipProtocol implements RootGroupMembershipProtocol {
     private final DeferredRaftNodeReference node;
     private final ReplicatedState<?, ?> replica;
     private final DataDirectory directory;

@@ -30,7 +30,7 @@ public record LeaderTaskContext(
         MembershipChangePolicy rules,
         NewMemberCompatibilityCheck newcomers,
         CommandAdmissionGate commands,
-        @Nullable PausableLeaderActivity ownWork,
+        @Nullable PausableLeaderBackgroundWork ownWork,
         GroupMemberIdentity identity,
         Caller caller,
         GroupAddressBook contacts,
@@ -140,7 +140,7 @@ public record LeaderTaskContext(
      * election timeout for the work in progress to finish.
      */
     public void transferTo(long target, long deadlineNanos, Reply<Long> reply) {
-        PausableLeaderActivity work = ownWork;
+        PausableLeaderBackgroundWork work = ownWork;
         if (work == null || target == node.id()) {
             node.transferLeadership(target, deadlineNanos, reply);
             return;

@@ -8,7 +8,7 @@ import dev.coracle.Journal;
 import dev.coracle.Raft;
 import dev.coracle.World;
 import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.member.GroupMemberAssembler;
+import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.process.Hosts;
 import dev.coracle.node.StorageException;
 import dev.coracle.wal.FileSnapshotStore;
@@ -26,7 +26,7 @@ class BackupSourceTest {
         try (Cluster cluster = new Cluster(root)) {
             Raft<String, Long, Journal> raft = cluster.start("a");
             long index = raft.proposeWithIndex("one").join().index();
-            GroupMemberAssembler<?, ?, ?> engine = Internals.engine(raft);
+            RaftMemberComponents<?, ?, ?> engine = Internals.engine(raft);
             AtomicBoolean purged = new AtomicBoolean(true);
             BackupSource.Opener opener = snapshot -> {
                 if (purged.getAndSet(false)) {

@@ -690,7 +690,7 @@ class MembershipTest {
         World world = World.real();
         try (World.Worker worker = world.threads().worker("test");
                 GrpcClient client = GrpcClient.open(first.clusterId(), InsecureChannelCredentials.create())) {
-            LeaderTask<JoinTicket> task = new ReserveMemberIdTask("default", "127.0.0.1:9", 7);
+            LeaderTask<JoinClusterResponse> task = new ReserveMemberIdTask("default", "127.0.0.1:9", 7);
             long deadlineNanos = System.nanoTime() + Cluster.PATIENCE.toNanos();
             List<String> both = List.of(stranger.raftAddress(), first.raftAddress());
             assertThat(new RelayedRequest<>(caller(client), worker, world.clock(), both, task, deadlineNanos)

@@ -31,7 +31,7 @@ public final class AeronNode implements BenchmarkNode {
 
     private static final String ANY_PORT = "aeron:udp?endpoint=" + BenchmarkClusterConfig.HOST + ":0";
 
-    private final CountingService service = new CountingService();
+    private final AeronCountingStateMachine service = new AeronCountingStateMachine();
 
     /** Starts the node. */
     public AeronNode(BenchmarkNodeConfig place) {

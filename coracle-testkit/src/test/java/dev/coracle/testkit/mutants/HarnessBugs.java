@@ -294,7 +294,7 @@ final class HarnessBugs {
             new Mutant(
                     "a refused connection ends the promise that a lease rests on",
                     READS,
-                    "node/internal/read/NoVotePromise.java",
+                    "node/internal/read/LeaderLeaseVoteGuard.java",
                     "boolean free = waivedTerm == core.term() && ticks.now() - leasedAtTick >= electionTicks;",
                     "boolean free = true;\n        leasedAtTick = -electionTicks;"),
             new Mutant(

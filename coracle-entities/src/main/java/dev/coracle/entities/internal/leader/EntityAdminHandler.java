@@ -56,7 +56,7 @@ record EntityAdminHandler(
                     EntityValueCodec.REPORTS.encode(report(inspect.key())), inspect.shape());
         }
         if (request instanceof ExportImportRequest transfer) {
-            return new ShardTransferHandler(schemas, batch, paused).answer(transfer, turn);
+            return new ShardExportImportHandler(schemas, batch, paused).answer(transfer, turn);
         }
         if (request instanceof ShardRequest.Unpark && batch.fence.isClosed()) {
             return batch.fence.rejection();

@@ -51,7 +51,7 @@ public final class ShardBatchBuilder {
     private final ShardTaskRunner tasks;
     private final RowSource applied;
     private final CrossShardPoisonJobTracker neighbours;
-    private @Nullable CrashSuspectTracker suspects;
+    private @Nullable SuspectedPoisonJobTracker suspects;
     private JobQueueScanCursors positions = new JobQueueScanCursors();
 
     /** A counter that rotates which kind of work goes first, so that one kind cannot fill every batch. */
@@ -98,12 +98,12 @@ public final class ShardBatchBuilder {
         // therefore stay in memory.
         List<BooleanSupplier> sources = new ArrayList<>(
                 isClosed
-                        ? List.of(calls::step, () -> ShardTransferHandler.queueReceivedMessage(batch))
+                        ? List.of(calls::step, () -> ShardExportImportHandler.queueReceivedMessage(batch))
                         : List.of(calls::step, batch.chores::step, outcomes));
         long wakeMillis = paused.names.isEmpty() ? Long.MAX_VALUE : batch.nowMillis + PAUSE_MILLIS;
         if (!turn.isHeld() && !isClosed) {
             if (suspects == null || suspects.term != turn.term()) {
-                suspects = new CrashSuspectTracker(turn.term(), head, batch.nowMillis);
+                suspects = new SuspectedPoisonJobTracker(turn.term(), head, batch.nowMillis);
                 positions = new JobQueueScanCursors();
             }
             positions.restore(queue, head.basis(), paused.names, services, turn);
@@ -151,7 +151,7 @@ public final class ShardBatchBuilder {
      * the batch that the suspect will run alone in the next batch.
      */
     private boolean addJobs(TimerAndMessageRunner jobs, List<BooleanSupplier> sources) {
-        CrashSuspectTracker term = jobs.suspects();
+        SuspectedPoisonJobTracker term = jobs.suspects();
         long nowMillis = jobs.batch().nowMillis;
         if (term.holdsAllJobs(jobs.turn())) {
             return false;

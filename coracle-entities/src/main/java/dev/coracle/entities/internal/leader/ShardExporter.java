@@ -88,7 +88,7 @@ final class ShardExporter {
                     setSortKey(item.row());
                     byte[] last = visit(item.row(), item.value(), false);
                     from = RowKeys.after(item.row());
-                    boolean isLate = items.size() >= ShardTransferHandler.MIN_STEP_ITEMS && turn.isOver();
+                    boolean isLate = items.size() >= ShardExportImportHandler.MIN_STEP_ITEMS && turn.isOver();
                     if (last != null || bytes >= PAGE_BYTES || isLate) {
                         return step(last == null ? from : last);
                     }

@@ -103,7 +103,7 @@ final class ShardImporter {
         try {
             for (boolean hasRoom = true; hasRoom && stored < first + items.size(); stored++) {
                 store(ExportLine.CODEC.decode(items.get(Math.toIntExact(stored - first))));
-                boolean isLate = stored - run.items() >= ShardTransferHandler.MIN_STEP_ITEMS && turn.isOver();
+                boolean isLate = stored - run.items() >= ShardExportImportHandler.MIN_STEP_ITEMS && turn.isOver();
                 hasRoom = batch.bytes() < Batch.FULL_BYTES && !isLate;
             }
         } catch (IllegalArgumentException e) {

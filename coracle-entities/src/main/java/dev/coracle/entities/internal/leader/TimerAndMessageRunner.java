@@ -22,7 +22,7 @@ record TimerAndMessageRunner(
         UncommittedBatchState batch,
         TimerAndMessageQueue jobs,
         EntityHandlerRunner<?> rules,
-        CrashSuspectTracker suspects,
+        SuspectedPoisonJobTracker suspects,
         PausedCommandFilter paused,
         JobQueueScanCursors cursors) {
     /** The outcome of trying to run a timer or message. */

@@ -79,7 +79,7 @@ public final class EntityHandlerRunner<S> {
         return guarded(draft.scope, order.key, () -> {
             Object request = decode(order.command, order.key, draft.scope);
             Object result = ((Command<S, ?>) request)
-                    .run(new EntityWriter<>(schema, schemas, services, uniqueIds, ownShards, order, draft));
+                    .run(new ChangeRecordingEntity<>(schema, schemas, services, uniqueIds, ownShards, order, draft));
             ShardResponse answer = order.hasCaller ? answerOf(request, result, draft.scope) : ShardResponse.EMPTY;
             draft.charge(order.keepsResult ? answer.value().length - SchemaTaggedValue.ID_TAG_BYTES : 0);
             return answer;
@@ -93,7 +93,8 @@ public final class EntityHandlerRunner<S> {
             Object request = decode(ask.query(), ask.key(), scope);
             return answerOf(
                     request,
-                    ((Query<S, ?>) request).run(new EntityReader<>(schema, schemas, services, ask.key(), scope, scope)),
+                    ((Query<S, ?>) request)
+                            .run(new DefaultEntityView<>(schema, schemas, services, ask.key(), scope, scope)),
                     scope);
         });
         if (scope.awaitedService() != null) {

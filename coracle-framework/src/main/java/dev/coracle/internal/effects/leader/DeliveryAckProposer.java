@@ -2,8 +2,8 @@ package dev.coracle.internal.effects.leader;
 
 import dev.coracle.effects.EffectId;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
-import dev.coracle.internal.effects.state.OutboxAddress;
 import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
+import dev.coracle.internal.effects.state.OutboxQueueId;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -38,7 +38,7 @@ final class DeliveryAckProposer {
      * The acknowledgements that have not been written to the log yet. They are kept in order of arrival, so that no
      * topic or recipient waits indefinitely.
      */
-    private final Map<OutboxAddress, EffectId> unlogged = new LinkedHashMap<>();
+    private final Map<OutboxQueueId, EffectId> unlogged = new LinkedHashMap<>();
 
     /**
      * The highest backup number that any recipient has included in an acknowledgement. Groups exchange this number (the
@@ -53,7 +53,7 @@ final class DeliveryAckProposer {
         this.worker = worker;
     }
 
-    void add(OutboxAddress address, DeliveryReceipt receipt) {
+    void add(OutboxQueueId address, DeliveryReceipt receipt) {
         mark = Math.max(mark, receipt.mark());
         unlogged.put(address, receipt.last());
     }
@@ -62,12 +62,12 @@ final class DeliveryAckProposer {
         if (busy || unlogged.isEmpty()) {
             return;
         }
-        Map<OutboxAddress, EffectId> ids = new LinkedHashMap<>();
+        Map<OutboxQueueId, EffectId> ids = new LinkedHashMap<>();
         int bytes = 0;
         for (var receipts = unlogged.entrySet().iterator();
                 receipts.hasNext() && bytes < MAX_BYTES;
                 receipts.remove()) {
-            Map.Entry<OutboxAddress, EffectId> receipt = receipts.next();
+            Map.Entry<OutboxQueueId, EffectId> receipt = receipts.next();
             ids.put(receipt.getKey(), receipt.getValue());
             bytes += ID_BYTES + receipt.getKey().name().length();
         }

@@ -3,9 +3,9 @@ package dev.coracle.internal.effects.leader;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
-import dev.coracle.internal.effects.state.OutboxAddress;
 import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
 import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.OutboxQueueId;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -71,7 +71,7 @@ public final class MessageAckFetcher {
     }
 
     private void ask(InterGroupMessageBatch batch, long deadlineNanos, Reply<?> reply, LongConsumer next) {
-        OutboxAddress address = OutboxAddress.ofGroup(batch.senderName());
+        OutboxQueueId address = OutboxQueueId.ofGroup(batch.senderName());
         // A cluster ID of 0 means that the sender runs an older release (data format version 7), which cannot be asked
         // which messages it has received.
         if (isFromOwnSet(batch) || batch.senderCluster() == 0 || !state.hasPending(address)) {
@@ -98,7 +98,7 @@ public final class MessageAckFetcher {
     }
 
     private void acknowledge(
-            OutboxAddress address, DeliveryReceipt receipt, long deadlineNanos, Reply<?> reply, LongConsumer next) {
+            OutboxQueueId address, DeliveryReceipt receipt, long deadlineNanos, Reply<?> reply, LongConsumer next) {
         if (state.countUpTo(address, receipt.last()) == 0) {
             next.accept(deadlineNanos);
         } else {

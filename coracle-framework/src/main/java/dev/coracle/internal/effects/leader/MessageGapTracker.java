@@ -4,9 +4,9 @@ import dev.coracle.effects.EffectId;
 import dev.coracle.effects.Gap;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
-import dev.coracle.internal.effects.state.OutboxAddress;
 import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
 import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.OutboxQueueId;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.node.Reply;
 import java.util.ArrayList;
@@ -64,7 +64,7 @@ public final class MessageGapTracker {
             return;
         }
         addresses.bind(group, deadlineNanos, reply, () -> {
-            MessageRecipientIdRecorder.Target target = addresses.targetOf(OutboxAddress.ofGroup(group));
+            MessageRecipientIdRecorder.Target target = addresses.targetOf(OutboxQueueId.ofGroup(group));
             if (target == null) {
                 reply.failed(ReplyCallbackFactory.refused("group: the leader's host does not know \"" + group + "\""));
                 return;
@@ -130,8 +130,8 @@ public final class MessageGapTracker {
         return gaps;
     }
 
-    private boolean isGone(OutboxAddress address) {
-        return address.kind() == OutboxAddress.Kind.GROUP
+    private boolean isGone(OutboxQueueId address) {
+        return address.kind() == OutboxQueueId.Kind.GROUP
                 && addresses.awaitsRestore(address.name())
                 && !state.acceptsGap(address.name());
     }

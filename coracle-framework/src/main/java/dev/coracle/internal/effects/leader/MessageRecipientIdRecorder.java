@@ -7,9 +7,9 @@ import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
 import dev.coracle.internal.effects.state.MessagePayload;
-import dev.coracle.internal.effects.state.OutboxAddress;
 import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
 import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.OutboxQueueId;
 import dev.coracle.internal.effects.state.RecipientNameBinding;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.node.Reply;
@@ -66,7 +66,7 @@ public final class MessageRecipientIdRecorder {
      * has been replaced or deleted.
      */
     @Nullable
-    Target targetOf(OutboxAddress address) {
+    Target targetOf(OutboxQueueId address) {
         String name = address.name();
         GroupCatalogueState catalogue = recipients.catalogue();
         GroupMetadata first = catalogue.first(GroupNames.setOf(name));
@@ -75,7 +75,7 @@ public final class MessageRecipientIdRecorder {
                 Objects.requireNonNullElse(state.bindingOf(GroupNames.setOf(name)), RecipientNameBinding.NONE);
         if (first == null
                 || row == null
-                || address.kind() != OutboxAddress.Kind.GROUP
+                || address.kind() != OutboxQueueId.Kind.GROUP
                 || !isCurrent(state.origin().group(), ownCluster, catalogue)) {
             return null;
         }
@@ -169,10 +169,10 @@ public final class MessageRecipientIdRecorder {
         String name = GroupNames.setOf(batch.address().name());
         GroupCatalogueState known = recipients.catalogue();
         GroupMetadata first = known.first(name);
-        if (batch.address().kind() == OutboxAddress.Kind.GROUP && !batch.acceptsGap() && awaitsRestore(name, known)) {
+        if (batch.address().kind() == OutboxQueueId.Kind.GROUP && !batch.acceptsGap() && awaitsRestore(name, known)) {
             reply.failed(ReplyCallbackFactory.refused(MessageGapTracker.RECIPIENT_GONE));
             return;
-        } else if (batch.address().kind() == OutboxAddress.Kind.GROUP
+        } else if (batch.address().kind() == OutboxQueueId.Kind.GROUP
                 || !recipients.mayBeDeleted()
                 || (first != null && !first.created() && !mayHaveMissedDeletion(name))) {
             propose(correction(name, known), reply);

@@ -3,9 +3,9 @@ package dev.coracle.internal.effects.leader;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.effects.state.OutboxAddress;
 import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
 import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.OutboxQueueId;
 import dev.coracle.node.Reply;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -45,7 +45,7 @@ public record OutboxAdminRequestHandler(
             case DROP ->
                 log(
                         new OutboxAndTimerLogEntry.Acknowledge(
-                                0, Map.of(OutboxAddress.ofTopic(task.name()), task.id())),
+                                0, Map.of(OutboxQueueId.ofTopic(task.name()), task.id())),
                         deadlineNanos,
                         applied);
             case MARK ->

@@ -14,7 +14,7 @@ public final class OutboxAndTimerProcessor {
     private final DueTimerProposer timers;
     private final RequiredVersionProposer version;
     private final ChecksumMismatchResolver changes;
-    private final SideEffectChecksumProposer digests;
+    private final DeterminismChecksumProposer digests;
     private final IdempotencyKeyExpirer keys;
     private final OutboxAndTimerEntryProposer proposals;
     private final OutboxAndTimerThread worker;
@@ -41,7 +41,7 @@ public final class OutboxAndTimerProcessor {
             DueTimerProposer timers,
             RequiredVersionProposer version,
             ChecksumMismatchResolver changes,
-            SideEffectChecksumProposer digests,
+            DeterminismChecksumProposer digests,
             IdempotencyKeyExpirer keys,
             OutboxAndTimerEntryProposer proposals,
             OutboxAndTimerThread worker) {

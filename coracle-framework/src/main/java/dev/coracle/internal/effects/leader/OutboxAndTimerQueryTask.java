@@ -7,8 +7,8 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
 import dev.coracle.internal.effects.state.MessageDeliveryPositions;
-import dev.coracle.internal.effects.state.OutboxAddress;
 import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.OutboxQueueId;
 import dev.coracle.internal.effects.state.PendingSideEffect;
 import dev.coracle.internal.effects.state.TimerNameCodec;
 import dev.coracle.internal.request.LeaderTask;
@@ -72,7 +72,7 @@ public record OutboxAndTimerQueryTask<T>(
 
     static final Question<Long> EVENT_COUNT = new Question<>(
             3,
-            (state, task) -> state.countUpTo(OutboxAddress.ofTopic(task.name), task.id),
+            (state, task) -> state.countUpTo(OutboxQueueId.ofTopic(task.name), task.id),
             (count, out) -> out.int64(count),
             in -> in.int64("count"));
     static final Question<List<PendingTimer>> TIMERS = new Question<>(

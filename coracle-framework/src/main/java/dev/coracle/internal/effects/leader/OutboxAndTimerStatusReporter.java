@@ -6,8 +6,8 @@ import dev.coracle.effects.EffectsStatus;
 import dev.coracle.effects.Gap;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.effects.state.EventSourceIdentity;
-import dev.coracle.internal.effects.state.OutboxAddress;
 import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.OutboxQueueId;
 import dev.coracle.node.Failure;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -69,7 +69,7 @@ public final class OutboxAndTimerStatusReporter {
         OutboxAndTimerState.Counts counts = state.counts();
         List<EffectsStatus.Backlog> backlogs = state.pending().stream()
                 .map(pending -> new EffectsStatus.Backlog(
-                        pending.address().kind() == OutboxAddress.Kind.TOPIC
+                        pending.address().kind() == OutboxQueueId.Kind.TOPIC
                                 ? EffectsStatus.Kind.EVENTS
                                 : EffectsStatus.Kind.MESSAGES,
                         pending.address().name(),
@@ -123,7 +123,7 @@ public final class OutboxAndTimerStatusReporter {
         return proposals.node().leader() == proposals.node().id();
     }
 
-    private String problemOf(OutboxAddress address) {
+    private String problemOf(OutboxQueueId address) {
         if (leads() && isCopyHeld()) {
             return InterGroupMessageSender.HELD;
         }
@@ -203,7 +203,7 @@ public final class OutboxAndTimerStatusReporter {
     private String reasonFor(OutboxAndTimerState.Pending pending) {
         String problem = problemOf(pending.address());
         if (problem.isEmpty()) {
-            problem = pending.address().kind() == OutboxAddress.Kind.TOPIC ? SLOW_PUBLISHER : SLOW_GROUP;
+            problem = pending.address().kind() == OutboxQueueId.Kind.TOPIC ? SLOW_PUBLISHER : SLOW_GROUP;
         }
         return problem;
     }
@@ -220,8 +220,8 @@ public final class OutboxAndTimerStatusReporter {
                 + since(pending.oldest().timeMillis()).toSeconds() + " s): " + reasonFor(pending);
     }
 
-    static String nameOf(OutboxAddress address) {
-        return (address.kind() == OutboxAddress.Kind.TOPIC ? "the events of \"" : "the messages to \"") + address.name()
+    static String nameOf(OutboxQueueId address) {
+        return (address.kind() == OutboxQueueId.Kind.TOPIC ? "the events of \"" : "the messages to \"") + address.name()
                 + "\"";
     }
 

@@ -5,8 +5,8 @@ import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
 import dev.coracle.internal.effects.state.MessagePayload;
-import dev.coracle.internal.effects.state.OutboxAddress;
 import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.OutboxQueueId;
 import dev.coracle.internal.effects.state.PendingSideEffect;
 import dev.coracle.node.Failure;
 import java.util.HashMap;
@@ -57,8 +57,8 @@ public final class OutboxDispatcher {
     private final DeliveryAckProposer acknowledgements;
     private final OutboxAndTimerThread worker;
     private final MemberLogger log;
-    private final Map<OutboxAddress, Progress> outboxes = new HashMap<>();
-    private final Map<OutboxAddress, Problem> problems = new ConcurrentHashMap<>();
+    private final Map<OutboxQueueId, Progress> outboxes = new HashMap<>();
+    private final Map<OutboxQueueId, Problem> problems = new ConcurrentHashMap<>();
 
     public OutboxDispatcher(
             OutboxAndTimerState state,
@@ -79,7 +79,7 @@ public final class OutboxDispatcher {
      * Returns why the last delivery from an outbox failed. Returns an empty string if it succeeded, or if its events or
      * messages are no longer pending. Thread-safe.
      */
-    String problemOf(OutboxAddress address) {
+    String problemOf(OutboxQueueId address) {
         Problem problem = problems.get(address);
         return problem == null || state.countUpTo(address, problem.last) == 0 ? "" : problem.text;
     }
@@ -91,15 +91,15 @@ public final class OutboxDispatcher {
      * @param again schedules another call of this method
      */
     void advance(Runnable again) {
-        Set<OutboxAddress> pending = new HashSet<>();
-        for (OutboxAddress address : state.pendingAddresses()) {
+        Set<OutboxQueueId> pending = new HashSet<>();
+        for (OutboxQueueId address : state.pendingAddresses()) {
             pending.add(address);
             Progress progress = outboxes.computeIfAbsent(address, absent -> new Progress());
             OutboxAndTimerState.Batch batch =
                     progress.busy ? null : state.batchAfter(address, progress.confirmed, progress.batchBytes);
             if (batch != null) {
                 progress.busy = true;
-                OutboxBatchSender sender = address.kind() == OutboxAddress.Kind.TOPIC ? publishers : messages;
+                OutboxBatchSender sender = address.kind() == OutboxQueueId.Kind.TOPIC ? publishers : messages;
                 sender.send(
                         batch,
                         worker.reply(
@@ -114,7 +114,7 @@ public final class OutboxDispatcher {
 
     private void onReceipt(
             OutboxAndTimerState.Batch batch, Progress progress, DeliveryReceipt receipt, Runnable again) {
-        OutboxAddress address = batch.address();
+        OutboxQueueId address = batch.address();
         if (progress.batchBytes < BATCH_BYTES) {
             progress.batchBytes = Math.min(BATCH_BYTES, 2 * Math.max(progress.batchBytes, bytesOf(batch)));
         }
@@ -133,15 +133,15 @@ public final class OutboxDispatcher {
     }
 
     private void onFailure(OutboxAndTimerState.Batch batch, Progress progress, Failure failure, Runnable again) {
-        OutboxAddress address = batch.address();
-        if (address.kind() == OutboxAddress.Kind.TOPIC) {
+        OutboxQueueId address = batch.address();
+        if (address.kind() == OutboxQueueId.Kind.TOPIC) {
             // Shrink the next batch. After the first failure, halve it, in case the receiver limits the request size.
             // After further failures, send only the oldest pending event, so that an operator can tell which event is
             // failing.
             progress.batchBytes = progress.pauseNanos == 0 ? bytesOf(batch) / 2 : 1;
         }
         String problem = MessagePayload.shortened(
-                        address.kind() == OutboxAddress.Kind.TOPIC
+                        address.kind() == OutboxQueueId.Kind.TOPIC
                                 ? failure.text()
                                 : ReplicaMetadata.namingHosts(failure.text()))
                 .replaceAll("\\p{Cc}", " ");

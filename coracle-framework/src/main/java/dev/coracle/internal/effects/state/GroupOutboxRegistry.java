@@ -18,7 +18,7 @@ final class GroupOutboxRegistry {
      * The outboxes, keyed by destination. The outbox for a group is kept even when it is empty. It remembers the ID of
      * the last message, which is sent along with the next message so that the recipient can detect lost messages.
      */
-    private final NavigableMap<OutboxAddress, OutboxQueue> outboxes = new TreeMap<>();
+    private final NavigableMap<OutboxQueueId, OutboxQueue> outboxes = new TreeMap<>();
 
     /**
      * The number of shards of each recipient, by recipient name. The number is 0 if the recipient is a single group. A
@@ -36,7 +36,7 @@ final class GroupOutboxRegistry {
         return bytes;
     }
 
-    NavigableMap<OutboxAddress, OutboxQueue> all() {
+    NavigableMap<OutboxQueueId, OutboxQueue> all() {
         return outboxes;
     }
 
@@ -44,16 +44,16 @@ final class GroupOutboxRegistry {
      * Returns the address of the outbox for a message to a recipient. If the recipient is a shard set and the message
      * has no key, the message is addressed to the first shard, which refuses it and returns it to the sender.
      */
-    OutboxAddress addressOf(String recipient, long keyHash) {
+    OutboxQueueId addressOf(String recipient, long keyHash) {
         Integer count = shards.get(recipient);
         if (count == null) {
-            return new OutboxAddress(OutboxAddress.Kind.UNRESOLVED, recipient);
+            return new OutboxQueueId(OutboxQueueId.Kind.UNRESOLVED, recipient);
         }
-        return OutboxAddress.ofGroup(
+        return OutboxQueueId.ofGroup(
                 count == 0 ? recipient : GroupNames.shard(recipient, (int) (Math.max(0, keyHash) % count)));
     }
 
-    long size(OutboxAddress address) {
+    long size(OutboxQueueId address) {
         OutboxQueue outbox = outboxes.get(address);
         return outbox == null ? 0 : outbox.size();
     }
@@ -71,18 +71,18 @@ final class GroupOutboxRegistry {
                         .sum();
     }
 
-    void add(OutboxAddress address, PendingSideEffect item) {
+    void add(OutboxQueueId address, PendingSideEffect item) {
         outboxes.computeIfAbsent(address, absent -> new OutboxQueue()).add(item);
         bytes += item.bytes();
     }
 
-    void acknowledge(OutboxAddress address, EffectId id) {
+    void acknowledge(OutboxQueueId address, EffectId id) {
         OutboxQueue outbox = outboxes.get(address);
         if (outbox != null) {
             bytes -= outbox.bytes();
             outbox.acknowledge(id);
             bytes += outbox.bytes();
-            if (outbox.size() == 0 && address.kind() == OutboxAddress.Kind.TOPIC) {
+            if (outbox.size() == 0 && address.kind() == OutboxQueueId.Kind.TOPIC) {
                 outboxes.remove(address);
             }
         }
@@ -94,7 +94,7 @@ final class GroupOutboxRegistry {
      * saw it, or if the recipient is no longer known.
      */
     void closeGap(OutboxAndTimerLogEntry.CloseGap gap) {
-        OutboxAddress address = OutboxAddress.ofGroup(gap.group());
+        OutboxQueueId address = OutboxQueueId.ofGroup(gap.group());
         if (shards.containsKey(GroupNames.setOf(gap.group()))) {
             OutboxQueue outbox = outboxes.computeIfAbsent(address, absent -> new OutboxQueue());
             if (outbox.lastUpTo(gap.received().last()).equals(gap.delivered())) {
@@ -110,7 +110,7 @@ final class GroupOutboxRegistry {
      */
     void resolve(String recipient, int count) {
         shards.putIfAbsent(recipient, count);
-        OutboxQueue waiting = outboxes.remove(new OutboxAddress(OutboxAddress.Kind.UNRESOLVED, recipient));
+        OutboxQueue waiting = outboxes.remove(new OutboxQueueId(OutboxQueueId.Kind.UNRESOLVED, recipient));
         for (int place = 0; waiting != null && place < waiting.size(); place++) {
             PendingSideEffect item = waiting.get(place);
             bytes -= item.bytes();
@@ -147,7 +147,7 @@ final class GroupOutboxRegistry {
         }
         bindings.remove(recipient);
         Integer count = shards.remove(recipient);
-        for (OutboxAddress address : addressesOf(recipient, count)) {
+        for (OutboxQueueId address : addressesOf(recipient, count)) {
             OutboxQueue outbox = outboxes.remove(address);
             for (int place = 0; outbox != null && place < outbox.size(); place++) {
                 PendingSideEffect item = outbox.get(place);
@@ -168,7 +168,7 @@ final class GroupOutboxRegistry {
 
     long countReturns(String recipient) {
         long count = 0;
-        for (OutboxAddress address : addressesOf(recipient, shards.get(recipient))) {
+        for (OutboxQueueId address : addressesOf(recipient, shards.get(recipient))) {
             OutboxQueue outbox = outboxes.get(address);
             for (int place = 0; outbox != null && place < outbox.size(); place++) {
                 count += MessagePayload.typeOf(outbox.get(place).payload()).isEmpty() ? 1 : 0;
@@ -177,24 +177,24 @@ final class GroupOutboxRegistry {
         return count;
     }
 
-    private static List<OutboxAddress> addressesOf(String recipient, @Nullable Integer count) {
+    private static List<OutboxQueueId> addressesOf(String recipient, @Nullable Integer count) {
         return count == null
-                ? List.of(new OutboxAddress(OutboxAddress.Kind.UNRESOLVED, recipient))
+                ? List.of(new OutboxQueueId(OutboxQueueId.Kind.UNRESOLVED, recipient))
                 : GroupNames.ofSet(recipient, count).stream()
-                        .map(OutboxAddress::ofGroup)
+                        .map(OutboxQueueId::ofGroup)
                         .toList();
     }
 
     void dropMessages() {
         bindings.clear();
-        outboxes.keySet().removeIf(address -> address.kind() != OutboxAddress.Kind.TOPIC);
+        outboxes.keySet().removeIf(address -> address.kind() != OutboxQueueId.Kind.TOPIC);
         shards.clear();
         bytes = outboxes.values().stream().mapToLong(OutboxQueue::bytes).sum();
     }
 
     OutboxAndTimerSnapshotSection pin() {
         Map<String, Integer> counts = new TreeMap<>(shards);
-        Map<OutboxAddress, OutboxAndTimerSnapshotSection> pinned = new TreeMap<>();
+        Map<OutboxQueueId, OutboxAndTimerSnapshotSection> pinned = new TreeMap<>();
         outboxes.forEach((address, outbox) -> pinned.put(address, outbox.pin()));
         return out -> {
             out.writeInt(counts.size());
@@ -203,7 +203,7 @@ final class GroupOutboxRegistry {
                 out.writeInt(recipient.getValue());
             }
             out.writeInt(pinned.size());
-            for (Map.Entry<OutboxAddress, OutboxAndTimerSnapshotSection> outbox : pinned.entrySet()) {
+            for (Map.Entry<OutboxQueueId, OutboxAndTimerSnapshotSection> outbox : pinned.entrySet()) {
                 out.writeByte(outbox.getKey().kind().number());
                 out.writeUTF(outbox.getKey().name());
                 outbox.getValue().write(out);
@@ -216,11 +216,11 @@ final class GroupOutboxRegistry {
             shards.put(in.readUTF(), in.readInt());
         }
         for (int left = in.readInt(); left > 0; left--) {
-            OutboxAddress.Kind kind = OutboxAddress.Kind.of(in.readUnsignedByte());
+            OutboxQueueId.Kind kind = OutboxQueueId.Kind.of(in.readUnsignedByte());
             if (kind == null) {
                 throw new IOException("the snapshot has a kind of effect that is not known here, update this node");
             }
-            OutboxAddress address = new OutboxAddress(kind, in.readUTF());
+            OutboxQueueId address = new OutboxQueueId(kind, in.readUTF());
             OutboxQueue outbox = OutboxQueue.read(in);
             outboxes.put(address, outbox);
             bytes += outbox.bytes();

@@ -225,7 +225,7 @@ public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
             } else {
                 OutboxQueue outbox = state.outboxes
                         .all()
-                        .get(OutboxAddress.ofGroup(((OutboxAndTimerLogEntry.AcceptGap) entry).group()));
+                        .get(OutboxQueueId.ofGroup(((OutboxAndTimerLogEntry.AcceptGap) entry).group()));
                 if (outbox != null) {
                     outbox.acceptGap();
                 }
@@ -250,7 +250,7 @@ public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
                 byte[] payload = MessagePayload.returnOf(message.body(), abandon.recipient(), reason, 0)
                         .encode();
                 state.timers.put(new PendingSideEffect(id, millisOf(entry), TimerNameCodec.OF_RETURN + id, payload));
-                state.digests.add(SideEffectChecksumBuffer.of('r', id.position(), abandon.recipient(), 0));
+                state.digests.add(DeterminismChecksumBuffer.of('r', id.position(), abandon.recipient(), 0));
             }
         }
     }
@@ -259,7 +259,7 @@ public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
         boolean same = before.hasBegunAs(begin.group());
         if (!same) {
             state.pending().stream()
-                    .filter(each -> each.address().kind() != OutboxAddress.Kind.TOPIC)
+                    .filter(each -> each.address().kind() != OutboxQueueId.Kind.TOPIC)
                     .forEach(each -> LOG.warn(
                             "\"{}\" is a copy of \"{}\", and does not send that group's pending messages to \"{}\": {}",
                             begin.group(),
@@ -375,7 +375,7 @@ public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
                 new PendingSideEffect(new EffectId(term, entry.index(), 0), millisOf(entry), "", message.encode());
         synchronized (state) {
             state.outboxes.add(state.outboxes.addressOf(GroupNames.setOf(sender), shard), item);
-            state.digests.add(SideEffectChecksumBuffer.of('r', 0, sender, 0));
+            state.digests.add(DeterminismChecksumBuffer.of('r', 0, sender, 0));
         }
     }
 

@@ -97,7 +97,7 @@ public sealed interface OutboxAndTimerLogEntry {
      * Removes delivered events or messages from each outbox in {@code ids}, up to the ID given for that outbox. Before
      * that, the entry raises the group's latest {@linkplain BackupCutoffCalculator backup number} to {@code mark}.
      */
-    record Acknowledge(long mark, Map<OutboxAddress, EffectId> ids) implements OutboxAndTimerLogEntry {
+    record Acknowledge(long mark, Map<OutboxQueueId, EffectId> ids) implements OutboxAndTimerLogEntry {
         @Override
         public byte[] encode() {
             ByteWriter out = start(4).int64(mark).int32(ids.size());
@@ -215,7 +215,7 @@ public sealed interface OutboxAndTimerLogEntry {
     }
 
     /**
-     * The leader's {@linkplain SideEffectChecksumBuffer checksum} of the events, messages and timers that a range of
+     * The leader's {@linkplain DeterminismChecksumBuffer checksum} of the events, messages and timers that a range of
      * log entries produced. The range is from index {@code after} (exclusive) to {@code last} (inclusive).
      *
      * @param applicationVersion the leader's application version
@@ -371,14 +371,14 @@ public sealed interface OutboxAndTimerLogEntry {
         return entry;
     }
 
-    private static Map<OutboxAddress, EffectId> readIds(ByteReader in) throws MalformedException {
-        Map<OutboxAddress, EffectId> ids = new TreeMap<>();
+    private static Map<OutboxQueueId, EffectId> readIds(ByteReader in) throws MalformedException {
+        Map<OutboxQueueId, EffectId> ids = new TreeMap<>();
         for (int left = in.count("ids", 1); left > 0; left--) {
-            OutboxAddress.Kind kind = OutboxAddress.Kind.of(in.int8("kind"));
+            OutboxQueueId.Kind kind = OutboxQueueId.Kind.of(in.int8("kind"));
             if (kind == null) {
                 throw new MalformedException("kind", "it is not known here, update this node");
             }
-            ids.put(new OutboxAddress(kind, in.text("name")), PendingSideEffect.readId(in));
+            ids.put(new OutboxQueueId(kind, in.text("name")), PendingSideEffect.readId(in));
         }
         return ids;
     }

@@ -72,7 +72,7 @@ public final class OutboxAndTimerState {
      * @param items the events or messages; never empty
      */
     public record Batch(
-            OutboxAddress address,
+            OutboxQueueId address,
             EventSourceIdentity origin,
             EffectId predecessor,
             boolean acceptsGap,
@@ -84,7 +84,7 @@ public final class OutboxAndTimerState {
     }
 
     /** Describes the undelivered events or messages in one outbox. Created only for outboxes that are not empty. */
-    public record Pending(OutboxAddress address, int count, long bytes, PendingSideEffect oldest, EffectId newest) {}
+    public record Pending(OutboxQueueId address, int count, long bytes, PendingSideEffect oldest, EffectId newest) {}
 
     /**
      * The counters that an {@code EffectsStatus} reports. {@code firstTimerMillis} is {@link Long#MAX_VALUE} if there
@@ -97,7 +97,7 @@ public final class OutboxAndTimerState {
     DueTimeOrderedSet timers = new DueTimeOrderedSet();
     DueTimeOrderedSet keys = new DueTimeOrderedSet();
     BackupCutoffCalculator marks = new BackupCutoffCalculator(0);
-    volatile SideEffectChecksumBuffer digests = new SideEffectChecksumBuffer();
+    volatile DeterminismChecksumBuffer digests = new DeterminismChecksumBuffer();
 
     volatile OutboxAndTimerLogEntry.CloseGroup closure = OutboxAndTimerLogEntry.CloseGroup.OPEN;
 
@@ -242,8 +242,8 @@ public final class OutboxAndTimerState {
                 timers.size(), timers.firstMillis(), keys.size(), keys.firstMillis(), returned, refusedTimers);
     }
 
-    public synchronized List<OutboxAddress> pendingAddresses() {
-        List<OutboxAddress> found = new ArrayList<>();
+    public synchronized List<OutboxQueueId> pendingAddresses() {
+        List<OutboxQueueId> found = new ArrayList<>();
         outboxes.all().forEach((address, outbox) -> {
             if (outbox.size() > 0) {
                 found.add(address);
@@ -278,7 +278,7 @@ public final class OutboxAndTimerState {
                     .count();
             if (count > 0) {
                 found.add(count
-                        + (address.kind() == OutboxAddress.Kind.TOPIC ? " event(s) of " : " message(s) to ")
+                        + (address.kind() == OutboxQueueId.Kind.TOPIC ? " event(s) of " : " message(s) to ")
                         + address.name());
             }
         });
@@ -296,7 +296,7 @@ public final class OutboxAndTimerState {
      * batch starts after the ID {@code sent}, and ends as soon as its size reaches {@code maxBytes}. It includes only
      * items whose digest (checksum) has been recorded in the log.
      */
-    public synchronized @Nullable Batch batchAfter(OutboxAddress address, EffectId sent, long maxBytes) {
+    public synchronized @Nullable Batch batchAfter(OutboxQueueId address, EffectId sent, long maxBytes) {
         OutboxQueue outbox = outboxes.all().get(address);
         if (outbox == null) {
             return null;
@@ -337,7 +337,7 @@ public final class OutboxAndTimerState {
     public synchronized Set<String> partners() {
         Set<String> names = new TreeSet<>(outboxes.recipients().keySet());
         outboxes.all().keySet().stream()
-                .filter(address -> address.kind() == OutboxAddress.Kind.UNRESOLVED)
+                .filter(address -> address.kind() == OutboxQueueId.Kind.UNRESOLVED)
                 .forEach(address -> names.add(address.name()));
         return names;
     }
@@ -350,7 +350,7 @@ public final class OutboxAndTimerState {
         return outboxes.recipients().containsKey(recipient) ? outboxes.bindingOf(recipient) : null;
     }
 
-    public synchronized boolean hasPending(OutboxAddress address) {
+    public synchronized boolean hasPending(OutboxQueueId address) {
         return outboxes.size(address) > 0;
     }
 
@@ -375,7 +375,7 @@ public final class OutboxAndTimerState {
         return timers.first(limit, timer -> true);
     }
 
-    public synchronized long countUpTo(OutboxAddress address, EffectId id) {
+    public synchronized long countUpTo(OutboxQueueId address, EffectId id) {
         OutboxQueue outbox = outboxes.all().get(address);
         return outbox == null ? 0 : outbox.placeAfter(id);
     }
@@ -386,19 +386,19 @@ public final class OutboxAndTimerState {
      * {@link EffectId#NONE} therefore always returns the last acknowledged ID.
      */
     public synchronized EffectId lastMessageUpTo(String group, EffectId id) {
-        OutboxQueue outbox = outboxes.all().get(OutboxAddress.ofGroup(group));
+        OutboxQueue outbox = outboxes.all().get(OutboxQueueId.ofGroup(group));
         return outbox == null ? EffectId.NONE : outbox.lastUpTo(id);
     }
 
     public synchronized boolean acceptsGap(String group) {
-        OutboxQueue outbox = outboxes.all().get(OutboxAddress.ofGroup(group));
+        OutboxQueue outbox = outboxes.all().get(OutboxQueueId.ofGroup(group));
         return outbox != null && outbox.acceptsGap();
     }
 
     public synchronized MessageDeliveryPositions positions() {
         Map<String, EffectId> delivered = new TreeMap<>();
         outboxes.all().forEach((address, outbox) -> {
-            if (address.kind() == OutboxAddress.Kind.GROUP) {
+            if (address.kind() == OutboxQueueId.Kind.GROUP) {
                 delivered.put(address.name(), outbox.before(0));
             }
         });

@@ -10,7 +10,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queue of events or messages for one destination ({@link OutboxAddress}). An item stays in the queue until the
+ * The queue of events or messages for one destination ({@link OutboxQueueId}). An item stays in the queue until the
  * destination has acknowledged it. Not thread-safe.
  */
 final class OutboxQueue {

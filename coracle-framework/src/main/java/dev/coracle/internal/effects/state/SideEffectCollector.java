@@ -194,9 +194,9 @@ final class SideEffectCollector<C> implements Effects<C> {
         };
     }
 
-    private OutboxAddress outboxOf(Call call) {
+    private OutboxQueueId outboxOf(Call call) {
         return call.kind == Kind.EVENT
-                ? OutboxAddress.ofTopic(call.name)
+                ? OutboxQueueId.ofTopic(call.name)
                 : state.outboxes.addressOf(call.name, call.number);
     }
 
@@ -212,7 +212,7 @@ final class SideEffectCollector<C> implements Effects<C> {
             case TIMER, RETURN -> state.timers.put(new PendingSideEffect(id, call.number, name, call.payload));
             case CANCEL -> state.timers.remove(name);
         }
-        return SideEffectChecksumBuffer.of(call.kind.code, id.position(), name, call.number);
+        return DeterminismChecksumBuffer.of(call.kind.code, id.position(), name, call.number);
     }
 
     void close() {

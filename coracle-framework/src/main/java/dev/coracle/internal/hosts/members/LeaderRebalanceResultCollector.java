@@ -4,7 +4,7 @@ import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.member.GroupProcessServiceProvider;
+import dev.coracle.internal.member.ProcessWideServices;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
@@ -55,7 +55,7 @@ public final class LeaderRebalanceResultCollector {
      * Asks another host to rebalance the leadership of the groups that it leads. Groups that run on every host are not
      * included. If the host is unreachable, it is assumed to lead no group, and no error is reported.
      */
-    public void ask(GroupProcessServiceProvider root, long host, long leftNanos) {
+    public void ask(ProcessWideServices root, long host, long leftNanos) {
         String address = Objects.requireNonNullElse(root.contacts().addressOf(host), "");
         long nanos = RetryingRequest.forwardedTimeout(leftNanos);
         byte[] request = new ByteWriter()

@@ -3,7 +3,7 @@ package dev.coracle.internal.hosts.replicas;
 import dev.coracle.Member;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
-import dev.coracle.internal.member.GroupMemberAssembler;
+import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RequestEntryPoint;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +21,7 @@ record HostRequestRouteProvider(LeaderRequestRouter route, ReplicaLifecycleManag
 
     @Override
     public @Nullable Member leader(long id) {
-        GroupMemberAssembler<?, ?, ?> local = slot.running();
+        RaftMemberComponents<?, ?, ?> local = slot.running();
         return local == null ? null : local.view().leader(id);
     }
 

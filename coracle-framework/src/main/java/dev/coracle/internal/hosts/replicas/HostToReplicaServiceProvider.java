@@ -7,7 +7,7 @@ import dev.coracle.internal.effects.leader.MessageRecipientLookup;
 import dev.coracle.internal.local.DeferredNetworkReference;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.GroupStorage;
-import dev.coracle.internal.member.GroupProcessServiceProvider;
+import dev.coracle.internal.member.ProcessWideServices;
 import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.request.NewMemberCompatibilityCheck;
 import dev.coracle.internal.request.ResultDecoder;
@@ -27,7 +27,7 @@ import java.util.random.RandomGenerator;
  * @param network the group's view of the host's network
  */
 record HostToReplicaServiceProvider(
-        GroupProcessServiceProvider root,
+        ProcessWideServices root,
         GroupMemberIdentity identity,
         DialectRules dialect,
         Supplier<MembershipProtocol> assembled,
@@ -38,14 +38,14 @@ record HostToReplicaServiceProvider(
         ResultDecoder results,
         HostedGroupVersionRequirements versions,
         MessageRecipientLookup recipients)
-        implements GroupProcessServiceProvider {
+        implements ProcessWideServices {
     @Override
     public MembershipProtocol protocol() {
         return assembled.get();
     }
 
     @Override
-    public Optional<GroupProcessServiceProvider> hostContext() {
+    public Optional<ProcessWideServices> hostContext() {
         return Optional.of(root);
     }
 

@@ -6,7 +6,7 @@ import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.planner.HostFreeCapacityCalculator;
 import dev.coracle.internal.hosts.planner.HostPlacementInfo;
 import dev.coracle.internal.hosts.planner.HostResourceReport;
-import dev.coracle.internal.member.GroupMemberAssembler;
+import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.state.ReplicaSizeTracker;
 import dev.coracle.internal.status.IncomingSnapshotProgress;
 import dev.coracle.internal.status.SerializablePlacementDetails.GroupSize;
@@ -92,11 +92,11 @@ public record HostZoneAndCapacityReporter(
      * log first, because each may need extra heap.
      */
     public void refineSizes(long deadlineNanos) {
-        record Candidate(GroupMemberAssembler<?, ?, ?> engine, long logBytes) {}
+        record Candidate(RaftMemberComponents<?, ?, ?> engine, long logBytes) {}
         List<Candidate> candidates = new ArrayList<>();
         for (ReplicaLifecycleManager slot : slots.get()) {
             GroupMetadata row = slot.row();
-            GroupMemberAssembler<?, ?, ?> engine = slot.running();
+            RaftMemberComponents<?, ?, ?> engine = slot.running();
             if (row != null
                     && row.assignment() != null
                     && engine != null
@@ -112,7 +112,7 @@ public record HostZoneAndCapacityReporter(
         takeSnapshots(candidates.stream().map(Candidate::engine).iterator(), deadlineNanos);
     }
 
-    private static void takeSnapshots(Iterator<? extends GroupMemberAssembler<?, ?, ?>> replicas, long deadlineNanos) {
+    private static void takeSnapshots(Iterator<? extends RaftMemberComponents<?, ?, ?>> replicas, long deadlineNanos) {
         if (replicas.hasNext()) {
             replicas.next()
                     .snapshots()
@@ -123,12 +123,12 @@ public record HostZoneAndCapacityReporter(
     }
 
     private static boolean votes(ReplicaLifecycleManager slot) {
-        GroupMemberAssembler<?, ?, ?> engine = slot.running();
+        RaftMemberComponents<?, ?, ?> engine = slot.running();
         return engine != null && slot.lastVoters().contains(engine.node().id());
     }
 
     private static HostResourceReport.Arrival arrival(ReplicaLifecycleManager slot) {
-        GroupMemberAssembler<?, ?, ?> engine = slot.running();
+        RaftMemberComponents<?, ?, ?> engine = slot.running();
         NodeView view = slot.lastView();
         if (engine == null || view == null) {
             ReplicaLifecycleReport status = slot.status();
@@ -155,7 +155,7 @@ public record HostZoneAndCapacityReporter(
         List<Stored> all = new ArrayList<>();
         for (ReplicaLifecycleManager slot : own) {
             GroupMetadata row = slot.row();
-            GroupMemberAssembler<?, ?, ?> engine = slot.running();
+            RaftMemberComponents<?, ?, ?> engine = slot.running();
             if (row != null && engine != null) {
                 ReplicaSizeTracker footprint = engine.replica().footprint();
                 all.add(new Stored(

@@ -10,7 +10,7 @@ import dev.coracle.internal.effects.leader.DeliverMessagesTask;
 import dev.coracle.internal.effects.leader.OutboxAdminTask;
 import dev.coracle.internal.effects.leader.OutboxAndTimerQueryTask;
 import dev.coracle.internal.local.GroupAddressBook;
-import dev.coracle.internal.member.GroupMemberAssembler;
+import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.RetryingRequest;
@@ -51,7 +51,7 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
 
     @Override
     public @Nullable RequestDestination locate(RetryingRequest<?> attempt, long nowNanos) {
-        GroupMemberAssembler<?, ?, ?> local = slot.serving();
+        RaftMemberComponents<?, ?, ?> local = slot.serving();
         GroupMetadata row = slot.row();
         LeaderTask<?> task = attempt.task();
         if (slot.isDeleted()) {
@@ -94,7 +94,7 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
 
     @Override
     public long leader() {
-        GroupMemberAssembler<?, ?, ?> local = slot.serving();
+        RaftMemberComponents<?, ?, ?> local = slot.serving();
         long leader = local == null ? RawNode.NONE : local.node().leader();
         return leader == RawNode.NONE ? super.leader() : ReplicaMetadata.hostOf(leader);
     }
@@ -114,7 +114,7 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
     }
 
     private @Nullable CallHandler localCalls() {
-        GroupMemberAssembler<?, ?, ?> local = slot.running();
+        RaftMemberComponents<?, ?, ?> local = slot.running();
         return local == null
                 ? null
                 : new ReplicaCallHandler(

@@ -13,7 +13,7 @@ import dev.coracle.internal.catalogue.PendingGroupDeletion;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
-import dev.coracle.internal.member.GroupMemberAssembler;
+import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.GroupTypeSettings;
@@ -277,7 +277,7 @@ public final class LocalReplicaRegistry {
      */
     public @Nullable ConsistentBackupSource cutSource(String name, long id) {
         ReplicaLifecycleManager slot = id == 0 ? slot(name) : slot(name, id);
-        GroupMemberAssembler<?, ?, ?> engine = slot == null ? null : slot.serving();
+        RaftMemberComponents<?, ?, ?> engine = slot == null ? null : slot.serving();
         GroupMetadata row = slot == null ? null : slot.row();
         ReplicaMetadata replica = row == null ? null : row.replicaOn(root.id());
         return engine == null
@@ -312,7 +312,7 @@ public final class LocalReplicaRegistry {
     /** Transfers the leadership of every group that this host leads to another host. The transfers run concurrently. */
     public CompletableFuture<?> handOver() {
         return forAll(slot -> {
-            GroupMemberAssembler<?, ?, ?> running = slot.running();
+            RaftMemberComponents<?, ?, ?> running = slot.running();
             return running == null
                     ? CompletableFuture.completedFuture(VoidResult.DONE)
                     : running.leadership().handOver();

@@ -18,9 +18,9 @@ import dev.coracle.internal.hosts.root.ReplicaPlacementCoordinator;
 import dev.coracle.internal.local.DeferredNetworkReference;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.MemberLifecycle;
-import dev.coracle.internal.member.GroupMemberAssembler;
-import dev.coracle.internal.member.GroupProcessServiceProvider;
 import dev.coracle.internal.member.MemberThreadsAndListeners;
+import dev.coracle.internal.member.ProcessWideServices;
+import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.member.RaftNodeStarter;
 import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.request.LeaderRequestRouter;
@@ -63,7 +63,7 @@ public final class ReplicaFactory {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     private final MemberConfiguration<?, ?, ?> host;
-    private final GroupProcessServiceProvider root;
+    private final ProcessWideServices root;
     private final CommandVersionGate rootGate;
     private final MemberLifecycle rootLifecycle;
     private final RetryAndDeadlineScheduler timer;
@@ -74,7 +74,7 @@ public final class ReplicaFactory {
     private final HeapGauge heap;
     private final World.Pools pools;
     private final HostResourceBudgets budgets;
-    private final Consumer<GroupMemberAssembler<?, ?, ?>> onReplicaStarted;
+    private final Consumer<RaftMemberComponents<?, ?, ?>> onReplicaStarted;
 
     /** The registry that tracks which other hosts are reachable. All group clients on this host share it. */
     private final MonitoredPeerRegistry peers;
@@ -97,7 +97,7 @@ public final class ReplicaFactory {
      */
     public ReplicaFactory(
             MemberConfiguration<?, ?, ?> host,
-            GroupMemberAssembler<?, ?, ?> rootGroup,
+            RaftMemberComponents<?, ?, ?> rootGroup,
             MemberThreadsAndListeners rootResources,
             DeferredNetworkReference network,
             ReplicaPlacementCoordinator placement,
@@ -105,7 +105,7 @@ public final class ReplicaFactory {
             HeapGauge heap,
             World.Pools pools,
             HostResourceBudgets budgets,
-            Consumer<GroupMemberAssembler<?, ?, ?>> onReplicaStarted) {
+            Consumer<RaftMemberComponents<?, ?, ?>> onReplicaStarted) {
         this.host = host;
         this.network = network;
         this.placement = placement;
@@ -210,7 +210,7 @@ public final class ReplicaFactory {
                     threads.queue(),
                     recipients,
                     () -> Objects.requireNonNull(assembled.get()));
-            GroupMemberAssembler<C, R, S> engine = new GroupMemberAssembler<>(
+            RaftMemberComponents<C, R, S> engine = new RaftMemberComponents<>(
                     settings, resources, new DeferredRaftNodeReference(placed.memberId(), lifecycle), context);
             HostedMembershipProtocol protocol = placement.protocol(row, engine, resources);
             assembled.set(protocol);
@@ -287,7 +287,7 @@ public final class ReplicaFactory {
                                 settings.kind, row.traits().kind()),
                         placed.memberId(),
                         hosts.incarnation()),
-                new GroupProcessServiceProvider.DialectRules(
+                new ProcessWideServices.DialectRules(
                         CoracleLogFormat.INSTANCE, placement.rules(row), NonCoracleLeaderRequestForwarder.NONE),
                 protocol,
                 newRandom(),

@@ -13,7 +13,7 @@ import dev.coracle.internal.effects.leader.MessageRecipientLookup;
 import dev.coracle.internal.effects.state.EventSourceIdentity;
 import dev.coracle.internal.hosts.root.SupportedGroupTypesQuery;
 import dev.coracle.internal.local.MemberFailureMessageBuilder;
-import dev.coracle.internal.member.GroupMemberAssembler;
+import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.RaftNode;
@@ -55,7 +55,7 @@ public final class ReplicaLifecycleManager {
     private volatile ReplicaLifecycleState state = new ReplicaLifecycleState.Vacant();
 
     /** The future for the replica's next start, or null if nobody is waiting for it. Guarded by {@code this}. */
-    private @Nullable CompletableFuture<GroupMemberAssembler<?, ?, ?>> nextStart;
+    private @Nullable CompletableFuture<RaftMemberComponents<?, ?, ?>> nextStart;
 
     /** Whether the group has been deleted from the cluster. A new group with the same name gets a new manager. */
     private volatile boolean deleted;
@@ -263,8 +263,8 @@ public final class ReplicaLifecycleManager {
     }
 
     /** Returns a future that completes with the running replica, or with the next one that starts. */
-    public synchronized CompletableFuture<GroupMemberAssembler<?, ?, ?>> whenRunning() {
-        CompletableFuture<GroupMemberAssembler<?, ?, ?>> future =
+    public synchronized CompletableFuture<RaftMemberComponents<?, ?, ?>> whenRunning() {
+        CompletableFuture<RaftMemberComponents<?, ?, ?>> future =
                 Objects.requireNonNullElseGet(nextStart, CompletableFuture::new);
         nextStart = future;
         announceStart();
@@ -272,7 +272,7 @@ public final class ReplicaLifecycleManager {
     }
 
     private void announceStart() {
-        GroupMemberAssembler<?, ?, ?> engine = running();
+        RaftMemberComponents<?, ?, ?> engine = running();
         if (nextStart != null && engine != null) {
             nextStart.complete(engine);
             nextStart = null;
@@ -389,7 +389,7 @@ public final class ReplicaLifecycleManager {
     }
 
     /** Returns the replica, or null if it is not running. */
-    public @Nullable GroupMemberAssembler<?, ?, ?> running() {
+    public @Nullable RaftMemberComponents<?, ?, ?> running() {
         StartedReplica last = state.started();
         return last == null || last.lifecycle().hasStopped() ? null : last.engine();
     }
@@ -398,7 +398,7 @@ public final class ReplicaLifecycleManager {
      * Returns the replica if it can serve requests. Returns null if it is not running, or if it is a non-leader that is
      * {@linkplain #isInTransit being moved} to or from this host.
      */
-    public @Nullable GroupMemberAssembler<?, ?, ?> serving() {
+    public @Nullable RaftMemberComponents<?, ?, ?> serving() {
         return isInTransit() ? null : running();
     }
 
@@ -412,7 +412,7 @@ public final class ReplicaLifecycleManager {
     }
 
     boolean leads() {
-        GroupMemberAssembler<?, ?, ?> engine = running();
+        RaftMemberComponents<?, ?, ?> engine = running();
         return engine != null && engine.node().leader() == engine.node().id();
     }
 
@@ -460,7 +460,7 @@ public final class ReplicaLifecycleManager {
     @Nullable
     NodeView lastView() {
         StartedReplica last = state.started();
-        GroupMemberAssembler<?, ?, ?> engine = last == null ? null : last.engine();
+        RaftMemberComponents<?, ?, ?> engine = last == null ? null : last.engine();
         RaftNode node = engine == null ? null : engine.node().get();
         return node == null ? null : node.view();
     }
@@ -495,7 +495,7 @@ public final class ReplicaLifecycleManager {
 
     /** Checks whether the replica is running and has entries that are not yet on disk. */
     public CompletableFuture<Boolean> hasUnwrittenEntries(long deadlineNanos) {
-        GroupMemberAssembler<?, ?, ?> engine = running();
+        RaftMemberComponents<?, ?, ?> engine = running();
         RaftNode node = engine == null ? null : engine.node().get();
         if (node == null) {
             return CompletableFuture.completedFuture(false);
@@ -511,7 +511,7 @@ public final class ReplicaLifecycleManager {
 
     private long lastSource() {
         StartedReplica last = state.started();
-        GroupMemberAssembler<?, ?, ?> engine = last == null ? null : last.engine();
+        RaftMemberComponents<?, ?, ?> engine = last == null ? null : last.engine();
         EventSourceIdentity origin =
                 engine == null ? null : engine.effects().state().origin();
         return origin != null && origin.active() ? origin.identity() : 0;

@@ -6,7 +6,7 @@ import dev.coracle.effects.EffectsStatus;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
-import dev.coracle.internal.member.GroupMemberAssembler;
+import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.status.ReplicaReport;
 import dev.coracle.internal.status.WarningClassifier;
@@ -48,7 +48,10 @@ public final class ReplicaStatusCollector {
                 slots.stream().map(slot -> ask(slot, deadlineNanos)).toList();
         CompletableFuture<List<ReplicaStatusSample>> all = CompletableFuture.allOf(
                         samples.toArray(CompletableFuture<?>[]::new))
-                .thenApply(done -> IntStream.range(0, slots.size()).filter(i -> !slots.get(i).isRemoved()).mapToObj(i -> samples.get(i).join()).toList());
+                .thenApply(done -> IntStream.range(0, slots.size())
+                        .filter(i -> !slots.get(i).isRemoved())
+                        .mapToObj(i -> samples.get(i).join())
+                        .toList());
         if (!all.isDone()) {
             // Enforce the deadline with a timer, because a replica whose event loop hangs never responds or reports a
             // timeout. The timer's action is replaced by a no-op once all replicas have responded, so that the pending
@@ -66,7 +69,7 @@ public final class ReplicaStatusCollector {
     }
 
     private static CompletableFuture<ReplicaStatusSample> ask(ReplicaLifecycleManager slot, long deadlineNanos) {
-        GroupMemberAssembler<?, ?, ?> engine = slot.running();
+        RaftMemberComponents<?, ?, ?> engine = slot.running();
         if (engine == null || engine.node().get() == null) {
             return CompletableFuture.completedFuture(notRunning(slot));
         }
@@ -82,7 +85,7 @@ public final class ReplicaStatusCollector {
     }
 
     private static ReplicaStatusSample answered(
-            ReplicaLifecycleManager slot, GroupMemberAssembler<?, ?, ?> engine, RaftStatus replica) {
+            ReplicaLifecycleManager slot, RaftMemberComponents<?, ?, ?> engine, RaftStatus replica) {
         // Omit the warnings about calls from other clusters and about certificates, because the host's own status
         // includes them.
         List<String> warnings = new ArrayList<>(replica.warnings());
@@ -185,7 +188,7 @@ public final class ReplicaStatusCollector {
 
     /** Returns why this host knows no leader of a group, or null if it knows one or its replica has stopped. */
     public static @Nullable String whyLeaderless(ReplicaLifecycleManager slot) {
-        GroupMemberAssembler<?, ?, ?> engine = slot.running();
+        RaftMemberComponents<?, ?, ?> engine = slot.running();
         if (engine == null) {
             return slot.status().whyStopped() == null && slot.concernsHost()
                     ? slot.status().whyNotRunning()

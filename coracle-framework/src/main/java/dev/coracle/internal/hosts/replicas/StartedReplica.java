@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.internal.local.MemberLifecycle;
-import dev.coracle.internal.member.GroupMemberAssembler;
+import dev.coracle.internal.member.RaftMemberComponents;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +15,6 @@ import org.jspecify.annotations.Nullable;
 record StartedReplica(
         MemberLifecycle lifecycle,
         ReplicaStorage storage,
-        @Nullable GroupMemberAssembler<?, ?, ?> engine,
+        @Nullable RaftMemberComponents<?, ?, ?> engine,
         CompletableFuture<?> restored,
         CompletableFuture<?> promoted) {}

@@ -4,7 +4,7 @@ import dev.coracle.RaftException;
 import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
 import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.member.GroupMemberAssembler;
+import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.node.Failure;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -13,29 +13,29 @@ import org.jspecify.annotations.Nullable;
 /** A placeholder for a hosted replica whose group has not been created yet. Thread-safe. */
 public final class UncreatedReplicaPlaceholder<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     private final Supplier<String> whyNotRunning;
-    private final GroupMemberAssembler<?, ?, ?> root;
-    private final CompletableFuture<GroupMemberAssembler<C, R, S>> started;
+    private final RaftMemberComponents<?, ?, ?> root;
+    private final CompletableFuture<RaftMemberComponents<C, R, S>> started;
     private final CompletableFuture<StopReason> stopped;
 
     // The cast is safe, because the caller has checked the group's type arguments C, R and S.
     @SuppressWarnings("unchecked")
     public UncreatedReplicaPlaceholder(
-            CompletableFuture<GroupMemberAssembler<?, ?, ?>> running,
+            CompletableFuture<RaftMemberComponents<?, ?, ?>> running,
             Supplier<String> whyNotRunning,
-            GroupMemberAssembler<?, ?, ?> root) {
+            RaftMemberComponents<?, ?, ?> root) {
         this.whyNotRunning = whyNotRunning;
         this.root = root;
-        started = running.thenApply(engine -> (GroupMemberAssembler<C, R, S>) engine);
-        stopped = started.thenCompose(GroupMemberAssembler::stopped).applyToEither(root.stopped(), reason -> reason);
+        started = running.thenApply(engine -> (RaftMemberComponents<C, R, S>) engine);
+        stopped = started.thenCompose(RaftMemberComponents::stopped).applyToEither(root.stopped(), reason -> reason);
     }
 
     /** Returns the replica, or null until it has started. */
-    public @Nullable GroupMemberAssembler<C, R, S> engine() {
+    public @Nullable RaftMemberComponents<C, R, S> engine() {
         return started.getNow(null);
     }
 
     /** Returns the host's root group, which provides the services that all groups on the host share. */
-    public GroupMemberAssembler<?, ?, ?> root() {
+    public RaftMemberComponents<?, ?, ?> root() {
         return root;
     }
 

@@ -5,7 +5,7 @@ import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.hosts.members.HostedMembershipProtocol;
 import dev.coracle.internal.hosts.members.LeaderRebalanceResultCollector;
-import dev.coracle.internal.member.GroupProcessServiceProvider;
+import dev.coracle.internal.member.ProcessWideServices;
 import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
@@ -21,7 +21,7 @@ public final class LeaderBalancer {
     private final GroupCatalogue catalogue;
     private final Supplier<Membership> hosts;
     private final List<HostedMembershipProtocol> protocols;
-    private final GroupProcessServiceProvider context;
+    private final ProcessWideServices context;
     private final MemberClockAndTimeouts timing;
 
     /**
@@ -35,7 +35,7 @@ public final class LeaderBalancer {
             GroupCatalogue catalogue,
             Supplier<Membership> hosts,
             List<HostedMembershipProtocol> protocols,
-            GroupProcessServiceProvider context,
+            ProcessWideServices context,
             MemberClockAndTimeouts timing) {
         this.host = host;
         this.catalogue = catalogue;

@@ -12,9 +12,9 @@ import dev.coracle.internal.hosts.members.HostedMembershipProtocol;
 import dev.coracle.internal.hosts.members.ReplicaChangeReporter;
 import dev.coracle.internal.hosts.planner.HostPlacementInfo;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
-import dev.coracle.internal.member.GroupMemberAssembler;
-import dev.coracle.internal.member.GroupProcessServiceProvider;
 import dev.coracle.internal.member.MemberThreadsAndListeners;
+import dev.coracle.internal.member.ProcessWideServices;
+import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.MembershipChangePolicy;
 import dev.coracle.internal.state.MemberTable;
@@ -71,7 +71,7 @@ public final class ReplicaPlacementCoordinator {
      */
     public ReplicaPlacementCoordinator(
             GroupCatalogue catalogue,
-            GroupMemberAssembler<GroupCatalogueCommand, String, ?> root,
+            RaftMemberComponents<GroupCatalogueCommand, String, ?> root,
             MemberThreadsAndListeners resources,
             Map<String, Integer> replicas,
             boolean usesZones,
@@ -87,7 +87,7 @@ public final class ReplicaPlacementCoordinator {
         SupportedGroupTypesQuery types = new SupportedGroupTypesQuery(
                 id, root.context().contacts(), root.context().caller(), resources.worker, resources.timing);
         hosts = root.replica()::membership;
-        GroupProcessServiceProvider context = root.context();
+        ProcessWideServices context = root.context();
         isRestored = ClusterIds.isRestored(context.identity().clusterId());
         ReplicaMoveMonitor watch = new ReplicaMoveMonitor(resources.timing::nanoTime, resources.timing.electionNanos());
         survey = new HostPlacementInfoCollector(
@@ -267,7 +267,7 @@ public final class ReplicaPlacementCoordinator {
      * object is notified of catalogue changes until the replica stops.
      */
     public HostedMembershipProtocol protocol(
-            GroupMetadata row, GroupMemberAssembler<?, ?, ?> group, MemberThreadsAndListeners groupResources) {
+            GroupMetadata row, RaftMemberComponents<?, ?, ?> group, MemberThreadsAndListeners groupResources) {
         HostedMembershipProtocol protocol = new HostedMembershipProtocol(
                 row,
                 group.node(),

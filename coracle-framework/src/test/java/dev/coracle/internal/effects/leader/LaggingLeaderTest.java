@@ -15,9 +15,9 @@ import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
-import dev.coracle.internal.effects.state.OutboxAddress;
 import dev.coracle.internal.effects.state.OutboxAndTimerEntryApplier;
 import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
+import dev.coracle.internal.effects.state.OutboxQueueId;
 import dev.coracle.internal.effects.state.RecipientNameBinding;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.node.Reply;
@@ -105,7 +105,7 @@ class LaggingLeaderTest {
         addresses()
                 .update(
                         rules.state()
-                                .batchAfter(new OutboxAddress(OutboxAddress.Kind.UNRESOLVED, "b"), EffectId.NONE, 1),
+                                .batchAfter(new OutboxQueueId(OutboxQueueId.Kind.UNRESOLVED, "b"), EffectId.NONE, 1),
                         noted());
         log(new OutboxAndTimerLogEntry.Bind("b", 0, new RecipientNameBinding(CLUSTER, binding.group() + 1, CLUSTER)));
         bind();

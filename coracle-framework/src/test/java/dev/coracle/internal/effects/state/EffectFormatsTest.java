@@ -39,7 +39,7 @@ class EffectFormatsTest {
             new OutboxAndTimerLogEntry.Begin(-5, "a/1", true, 9),
             new OutboxAndTimerLogEntry.Keyed(1_000, new byte[] {'k'}, new byte[] {1}),
             new OutboxAndTimerLogEntry.Fire(),
-            new OutboxAndTimerLogEntry.Acknowledge(4, Map.of(OutboxAddress.ofTopic("t"), ID)),
+            new OutboxAndTimerLogEntry.Acknowledge(4, Map.of(OutboxQueueId.ofTopic("t"), ID)),
             new OutboxAndTimerLogEntry.Resolve("a", 16),
             new OutboxAndTimerLogEntry.Receive(4, -5, "a/1", ID, ID, "no", MESSAGE),
             new OutboxAndTimerLogEntry.Release(9),
@@ -84,7 +84,7 @@ class EffectFormatsTest {
         state.digests.add(17);
         state.digests.endEntry(70);
         state.outboxes.resolve("b", 0);
-        state.outboxes.add(OutboxAddress.ofGroup("b"), new PendingSideEffect(ID, 5, "", MESSAGE));
+        state.outboxes.add(OutboxQueueId.ofGroup("b"), new PendingSideEffect(ID, 5, "", MESSAGE));
         state.keys.put(new PendingSideEffect(ID, 5, "k\u00ff", new byte[9]));
         for (int i = 0; i < timers; i++) {
             state.timers.put(new PendingSideEffect(new EffectId(3, 71, i), i % 7, "t" + i, new byte[i % 100]));
@@ -112,7 +112,7 @@ class EffectFormatsTest {
         byte[] before = bytesOf(state);
         var pinned = state.pin();
         IntStream.range(0, 4_900).forEach(i -> state.timers.remove("t" + i));
-        state.outboxes.acknowledge(OutboxAddress.ofGroup("b"), ID);
+        state.outboxes.acknowledge(OutboxQueueId.ofGroup("b"), ID);
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         pinned.writeTo(out);
         out.write(42);

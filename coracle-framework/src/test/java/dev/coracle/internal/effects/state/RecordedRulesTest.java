@@ -190,11 +190,11 @@ class RecordedRulesTest {
         Member leader = new Member(0, 2).command("a 100").command("event");
         OutboxAndTimerState state = leader.rules.state();
         assertThat(state.dueTimers(1000, 9)).isEmpty();
-        assertThat(state.batchAfter(OutboxAddress.ofTopic("news"), EffectId.NONE, 999))
+        assertThat(state.batchAfter(OutboxQueueId.ofTopic("news"), EffectId.NONE, 999))
                 .isNull();
         leader.log(state.nextDigest(0));
         assertThat(state.dueTimers(1000, 9)).hasSize(1);
-        assertThat(state.batchAfter(OutboxAddress.ofTopic("news"), EffectId.NONE, 999)
+        assertThat(state.batchAfter(OutboxQueueId.ofTopic("news"), EffectId.NONE, 999)
                         .items())
                 .hasSize(1);
     }

@@ -3,7 +3,7 @@ package dev.coracle.node.internal.leadership;
 import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.node.internal.base.NodeState;
 import dev.coracle.node.internal.health.NodeHealthMonitor;
-import dev.coracle.node.internal.read.NoVotePromise;
+import dev.coracle.node.internal.read.LeaderLeaseVoteGuard;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.RawNode;
@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * to the leader closed and a new one was refused. Used only by the node's event loop.
  *
  * <p>A refused connection is only a hint, because a proxy or firewall can cause one while the leader is alive. A
- * follower therefore acts only if the leader cannot be holding a read lease ({@link NoVotePromise#maybeRelease}). The
+ * follower therefore acts only if the leader cannot be holding a read lease ({@link LeaderLeaseVoteGuard#maybeRelease}). The
  * pre-vote prevents a minority from deposing a leader that the other members can still reach.
  *
  * <p>To avoid split votes, the voters campaign one after another, each in its own short time slot. During the first
@@ -50,7 +50,7 @@ public final class FastFailover {
     private final long slotNanos;
     private final RawNode core;
     private final NodeState nodeState;
-    private final NoVotePromise promise;
+    private final LeaderLeaseVoteGuard promise;
     private final NodeHealthMonitor health;
 
     private State state = State.IDLE;
@@ -78,7 +78,11 @@ public final class FastFailover {
     private long roundNanos;
 
     public FastFailover(
-            NodeSettings settings, RawNode core, NodeState nodeState, NoVotePromise promise, NodeHealthMonitor health) {
+            NodeSettings settings,
+            RawNode core,
+            NodeState nodeState,
+            LeaderLeaseVoteGuard promise,
+            NodeHealthMonitor health) {
         this.id = settings.id;
         this.enabled = settings.fastFailover && settings.preVote && settings.checkQuorum;
         this.slotNanos = Math.max(1, settings.tickNanos * settings.electionTicks / SLOTS_PER_ELECTION_TIMEOUT);

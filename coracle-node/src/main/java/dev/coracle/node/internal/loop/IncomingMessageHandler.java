@@ -10,8 +10,8 @@ import dev.coracle.node.internal.leadership.FastFailover;
 import dev.coracle.node.internal.message.IncomingMessageQueue;
 import dev.coracle.node.internal.message.RaftMessageSender;
 import dev.coracle.node.internal.read.LeaderLeaseOptOutFlag;
+import dev.coracle.node.internal.read.LeaderLeaseVoteGuard;
 import dev.coracle.node.internal.read.LinearizableReads;
-import dev.coracle.node.internal.read.NoVotePromise;
 import dev.coracle.node.internal.read.ReadQuorumSelector;
 import dev.coracle.node.internal.snapshot.SnapshotCleanup;
 import dev.coracle.node.internal.storage.CommittedEntryQueue;
@@ -45,7 +45,7 @@ final class IncomingMessageHandler {
     private final LogReadMemoryTracker lent;
     private final SnapshotCleanup cleanup;
     private final LinearizableReads reads;
-    private final NoVotePromise promise;
+    private final LeaderLeaseVoteGuard promise;
     private final ElectionPolicy electionPolicy;
     private final FastFailover failover;
     private final PeerMonitor peers;
@@ -64,7 +64,7 @@ final class IncomingMessageHandler {
             LogReadMemoryTracker lent,
             SnapshotCleanup cleanup,
             LinearizableReads reads,
-            NoVotePromise promise,
+            LeaderLeaseVoteGuard promise,
             ElectionPolicy electionPolicy,
             FastFailover failover,
             PeerMonitor peers,

@@ -7,7 +7,7 @@ import dev.coracle.node.StateMachine;
 import dev.coracle.node.StorageObserver;
 import dev.coracle.node.Transport;
 import dev.coracle.node.internal.apply.ApplyTaskQueue;
-import dev.coracle.node.internal.apply.ReadsAtIndex;
+import dev.coracle.node.internal.apply.ReadsAwaitingLogIndex;
 import dev.coracle.node.internal.apply.StateMachineCallMonitor;
 import dev.coracle.node.internal.base.AbstractNodeWorker;
 import dev.coracle.node.internal.base.NodeLifecycle;
@@ -30,8 +30,8 @@ import dev.coracle.node.internal.propose.PendingProposals;
 import dev.coracle.node.internal.propose.ProposalAppender;
 import dev.coracle.node.internal.propose.UncommittedBytesTracker;
 import dev.coracle.node.internal.read.LeaderLease;
+import dev.coracle.node.internal.read.LeaderLeaseVoteGuard;
 import dev.coracle.node.internal.read.LinearizableReads;
-import dev.coracle.node.internal.read.NoVotePromise;
 import dev.coracle.node.internal.read.ReadQuorumSelector;
 import dev.coracle.node.internal.request.InFlightRequestTracker;
 import dev.coracle.node.internal.request.NodeRequest;
@@ -115,9 +115,9 @@ public final class RaftEventLoop extends AbstractNodeWorker {
     private final InFlightRequestTracker openRequests;
 
     private final LinearizableReads reads;
-    private final ReadsAtIndex readsAtIndex;
+    private final ReadsAwaitingLogIndex readsAtIndex;
     private final LeaderLease lease;
-    private final NoVotePromise promise;
+    private final LeaderLeaseVoteGuard promise;
 
     private final NodeHealthMonitor health;
     private final CommitStallDetector commitStalls;
@@ -196,10 +196,10 @@ public final class RaftEventLoop extends AbstractNodeWorker {
         unwritten = new UnwrittenBytesTracker(shares, writes);
         uncommitted = new UncommittedBytesTracker(shares.uncommitted, log, writes);
         applier = new ApplyTaskQueue(channels);
-        readsAtIndex = new ReadsAtIndex(applier);
+        readsAtIndex = new ReadsAwaitingLogIndex(applier);
 
         lease = new LeaderLease(settings);
-        promise = new NoVotePromise(settings, core, lease, ticks, hardState.isEmpty());
+        promise = new LeaderLeaseVoteGuard(settings, core, lease, ticks, hardState.isEmpty());
         reads = new LinearizableReads(settings, core, nodeState, ticks, lease, applier, random);
 
         health = new NodeHealthMonitor(settings, store, writes, applier, activity, stateMachine::snapshotFault);

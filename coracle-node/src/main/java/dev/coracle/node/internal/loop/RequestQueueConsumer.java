@@ -2,13 +2,13 @@ package dev.coracle.node.internal.loop;
 
 import dev.coracle.node.Failure;
 import dev.coracle.node.internal.apply.ApplyTaskQueue;
-import dev.coracle.node.internal.apply.ReadsAtIndex;
+import dev.coracle.node.internal.apply.ReadsAwaitingLogIndex;
 import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.node.internal.base.NodeState;
 import dev.coracle.node.internal.base.RequestFailureFactory;
 import dev.coracle.node.internal.leadership.LeaderHandover;
 import dev.coracle.node.internal.propose.BatchingDelay;
-import dev.coracle.node.internal.read.NoVotePromise;
+import dev.coracle.node.internal.read.LeaderLeaseVoteGuard;
 import dev.coracle.node.internal.request.InFlightRequestTracker;
 import dev.coracle.node.internal.request.NodeRequest;
 import dev.coracle.node.internal.request.RequestQueue;
@@ -35,9 +35,9 @@ final class RequestQueueConsumer {
     private final InFlightRequestTracker openRequests;
     private final BatchingDelay batchingDelay;
     private final ApplyTaskQueue applier;
-    private final ReadsAtIndex readsAtIndex;
+    private final ReadsAwaitingLogIndex readsAtIndex;
     private final SnapshotSchedule schedule;
-    private final NoVotePromise promise;
+    private final LeaderLeaseVoteGuard promise;
     private final LeaderHandover handover;
     private final StatusReporter statusReporter;
 
@@ -55,9 +55,9 @@ final class RequestQueueConsumer {
             InFlightRequestTracker openRequests,
             BatchingDelay batchingDelay,
             ApplyTaskQueue applier,
-            ReadsAtIndex readsAtIndex,
+            ReadsAwaitingLogIndex readsAtIndex,
             SnapshotSchedule schedule,
-            NoVotePromise promise,
+            LeaderLeaseVoteGuard promise,
             LeaderHandover handover,
             StatusReporter statusReporter) {
         this.id = settings.id;

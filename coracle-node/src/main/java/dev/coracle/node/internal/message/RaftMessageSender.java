@@ -8,7 +8,7 @@ import dev.coracle.node.internal.leadership.ElectionPolicy;
 import dev.coracle.node.internal.leadership.FastFailover;
 import dev.coracle.node.internal.read.LeaderLease;
 import dev.coracle.node.internal.read.LeaderLeaseOptOutFlag;
-import dev.coracle.node.internal.read.NoVotePromise;
+import dev.coracle.node.internal.read.LeaderLeaseVoteGuard;
 import dev.coracle.node.internal.storage.OutstandingWrites;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.RawNode;
@@ -27,7 +27,7 @@ public final class RaftMessageSender {
     private final Transport transport;
     private final OutstandingWrites writes;
     private final LeaderLease lease;
-    private final NoVotePromise promise;
+    private final LeaderLeaseVoteGuard promise;
     private final PeerMonitor peers;
     private final FastFailover failover;
     private final DelayedCommitUpdates commitUpdates = new DelayedCommitUpdates();
@@ -40,7 +40,7 @@ public final class RaftMessageSender {
             Transport transport,
             OutstandingWrites writes,
             LeaderLease lease,
-            NoVotePromise promise,
+            LeaderLeaseVoteGuard promise,
             PeerMonitor peers,
             FastFailover failover) {
         this.group = settings.group;

@@ -15,10 +15,10 @@ import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.Violation;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
+import dev.coracle.testkit.internal.check.CatalogueIdReuseChecker;
 import dev.coracle.testkit.internal.check.LogAfterPowerLoss;
 import dev.coracle.testkit.internal.check.PoisonCommandSkipper;
 import dev.coracle.testkit.internal.check.SharedLogReader;
-import dev.coracle.testkit.internal.check.UniqueIdChecker;
 import dev.coracle.testkit.internal.world.ReplicaStartListener;
 import dev.coracle.testkit.internal.world.SimProcess;
 import dev.coracle.testkit.internal.world.SimulatedMachine;
@@ -63,7 +63,7 @@ public final class MultiGroupCluster extends SimulatedDeployment<byte[], byte[]>
     private final Map<String, HostedGroupTracker<?, ?>> byName = new HashMap<>();
     private final Map<Integer, RaftHostProcess> running = new HashMap<>();
     private final Set<Long> startedIds = new HashSet<>();
-    private UniqueIdChecker catalogueChecker;
+    private CatalogueIdReuseChecker catalogueChecker;
 
     /** The groups that were created at run time rather than declared by the hosts, by cluster ID. */
     private final Map<Long, DynamicGroupChecker> created = new HashMap<>();
@@ -79,7 +79,7 @@ public final class MultiGroupCluster extends SimulatedDeployment<byte[], byte[]>
     public MultiGroupCluster(SimulationEnvironment processes, BiConsumer<SimulatedMachine, RaftHostBuilder> settings) {
         super(processes, Codec.bytes(), Codec.bytes());
         this.settings = settings;
-        this.catalogueChecker = new UniqueIdChecker(processes::violated);
+        this.catalogueChecker = new CatalogueIdReuseChecker(processes::violated);
         processes.setStepCheck(this::machineViolation);
     }
 
@@ -159,7 +159,7 @@ public final class MultiGroupCluster extends SimulatedDeployment<byte[], byte[]>
      * checkers know about the old cluster.
      */
     public void startRestored(int host) {
-        catalogueChecker = new UniqueIdChecker(processes::violated);
+        catalogueChecker = new CatalogueIdReuseChecker(processes::violated);
         forgetMembers();
         startedIds.clear();
         groups.forEach(RaftGroupTracker::forgetMembers);

@@ -57,7 +57,7 @@ final class HostApiChecker {
     private final String serviceGroup;
 
     private final SplittableRandom random;
-    private final GroupAdministrator administration;
+    private final GroupAdminApiChecker administration;
 
     /**
      * Records that a group was observed without a leader.
@@ -94,7 +94,7 @@ final class HostApiChecker {
         this.releases = releases;
         this.serviceGroup = serviceGroup;
         this.random = random;
-        administration = new GroupAdministrator(cluster, remote, acknowledged, random);
+        administration = new GroupAdminApiChecker(cluster, remote, acknowledged, random);
     }
 
     void begin() {

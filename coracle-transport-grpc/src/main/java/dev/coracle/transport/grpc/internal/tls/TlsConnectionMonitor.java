@@ -172,7 +172,7 @@ public final class TlsConnectionMonitor extends ChannelDuplexHandler {
             failed = true;
             failures.accept(cause);
             if (!tls.handshakeFuture().isSuccess()) {
-                context.pipeline().addFirst(new LingeringClose());
+                context.pipeline().addFirst(new TlsAlertCloseDelayHandler());
             }
         }
         return true;

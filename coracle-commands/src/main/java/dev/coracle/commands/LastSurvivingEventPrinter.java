@@ -1,0 +1,29 @@
+package dev.coracle.commands;
+
+import dev.coracle.effects.LastEvent;
+import java.io.PrintWriter;
+import java.util.function.Consumer;
+
+/**
+ * Prints the last surviving event of each group after a restore or recovery. Unless {@code --publish} was given, first
+ * prints a note that publishing is suspended until the operator resumes it.
+ */
+final class LastSurvivingEventPrinter implements Consumer<LastEvent> {
+    private final PrintWriter out;
+    private boolean owesAdvice;
+
+    LastSurvivingEventPrinter(PrintWriter out, boolean publishes) {
+        this.out = out;
+        owesAdvice = !publishes;
+    }
+
+    @Override
+    public synchronized void accept(LastEvent last) {
+        if (owesAdvice) {
+            owesAdvice = false;
+            out.println(
+                    "no events are published until you run `cluster effects --release`; first compare their receivers with this:");
+        }
+        out.println(last);
+    }
+}

@@ -1,0 +1,195 @@
+package dev.coracle.entities.internal.rule;
+
+import dev.coracle.effects.Topic;
+import dev.coracle.entities.Command;
+import dev.coracle.entities.Entity;
+import dev.coracle.entities.EntityType;
+import dev.coracle.entities.Refusal;
+import dev.coracle.entities.Table;
+import dev.coracle.entities.Task;
+import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.EntityStringValidator;
+import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.format.RequestFailureReason;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.SchemaTaggedValue;
+import dev.coracle.entities.internal.format.StoredTask;
+import dev.coracle.entities.internal.schema.EntitySchema;
+import dev.coracle.entities.internal.schema.EntityValueCodec;
+import dev.coracle.entities.internal.schema.ShardSchemas;
+import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Implements {@link Entity} for one command, and records the command's changes in a {@link CommandChangeBuffer}. */
+final class ChangeRecordingEntity<S> extends DefaultEntityView<S> implements Entity<S> {
+    /** The latest due time of a timer. Later times are capped, to avoid overflow. */
+    private static final Instant LATEST = Instant.ofEpochMilli(Long.MAX_VALUE / 2);
+
+    private final Supplier<UUID> uniqueIds;
+    private final String ownShards;
+    private final EntityHandlerRunner.Order order;
+    private final CommandChangeBuffer draft;
+
+    ChangeRecordingEntity(
+            EntitySchema<S> schema,
+            ShardSchemas schemas,
+            ServiceAndTaskHandlerRegistry services,
+            Supplier<UUID> uniqueIds,
+            String ownShards,
+            EntityHandlerRunner.Order order,
+            CommandChangeBuffer draft) {
+        super(schema, schemas, services, order.key(), draft.scope, draft.rows);
+        this.uniqueIds = uniqueIds;
+        this.ownShards = ownShards;
+        this.order = order;
+        this.draft = draft;
+    }
+
+    @Override
+    public void create(S state) {
+        if (exists()) {
+            throw new Refusal(
+                    Refusal.EXISTS, EntityStringValidator.quoted(key()) + " exists already in " + schema.name());
+        }
+        set(state);
+    }
+
+    @Override
+    public void set(S state) {
+        byte[] value = schemas.encode(schemas.own.state, Objects.requireNonNull(state, "state"));
+        RowValueFormats.State next =
+                new RowValueFormats.State(exists() ? existing().incarnation() : draft.batch.nextId(), value);
+        draft.add(new Batch.Write(RowKeys.state(key()), RowValueFormats.STATE.encode(next)));
+        setStored(next);
+    }
+
+    @Override
+    public void delete() {
+        if (exists()) {
+            draft.sweep(RowKeys.of(RowKeys.OWNED, key(), existing().incarnation()));
+            draft.add(new Batch.Write(RowKeys.state(key()), null));
+            setStored(null);
+        }
+    }
+
+    @Override
+    public <K, V> Table.Rows<K, V> table(Table<K, V> table) {
+        return new EntityTableRangeView.Writable<>(place(table), draft::add);
+    }
+
+    @Override
+    public Instant now() {
+        return Instant.ofEpochMilli(draft.batch.nowMillis);
+    }
+
+    @Override
+    public int requiredApplicationVersion() {
+        return order.requiredVersion().getAsInt();
+    }
+
+    @Override
+    public <T> void emit(Topic<T> topic, T event) {
+        scope.requireInside();
+        // Copy the bytes, because the application's codec may reuse its array.
+        byte[] bytes = topic.codec().encode(event).clone();
+        draft.add(new Batch.Emit(topic.name(), EntityValueCodec.requireReadable("event", topic.codec(), bytes)));
+    }
+
+    @Override
+    public void schedule(String name, Instant time, Command<S, ?> command) {
+        // Treat a time in the past as now. Otherwise the next search of the timer index would have to start that far
+        // back, and step over all timers deleted since then.
+        Instant due = time.isBefore(now()) ? now() : time.isAfter(LATEST) ? LATEST : time;
+        draft.schedule(timerRow(name), due.plusNanos(999_999).toEpochMilli(), schemas.encodeTimer(command));
+    }
+
+    @Override
+    public void cancel(String name) {
+        if (exists()) {
+            draft.cancel(timerRow(name));
+        }
+    }
+
+    @Override
+    public <I> void start(String name, Task<S, I> task, I input) {
+        if (!schema.listedTasks().contains(task)) {
+            throw new IllegalArgumentException("task: \"" + task.name() + "\" is not listed by the type \""
+                    + schema.name() + "\"; add it with EntityType.task");
+        }
+        if (!schemas.usesTags()) {
+            throw scope.fail(
+                    RequestFailureReason.Kind.THREW,
+                    "tasks need level 9, because a leader of an earlier release would not run them. Upgrade all hosts, and"
+                            + " run `coracle cluster require --level 9`");
+        }
+        byte[] row = taskRow(name);
+        byte[] value = schemas.encode(
+                Objects.requireNonNull(schemas.own.inputOfTask(task.name())), Objects.requireNonNull(input, "input"));
+        String key = uniqueIds.get().toString();
+        long nowMillis = draft.batch.nowMillis;
+        draft.startTask(
+                row, value.length, id -> new StoredTask(task.name(), value, key, id, nowMillis, nowMillis, 0, ""));
+    }
+
+    @Override
+    public void cancelTask(String name) {
+        if (exists()) {
+            draft.cancelTask(taskRow(name));
+        }
+    }
+
+    private byte[] taskRow(String name) {
+        StoredTask.checkName(name);
+        return RowKeys.with(RowKeys.tasks(key(), existing().incarnation()), name);
+    }
+
+    private byte[] timerRow(String name) {
+        EntityStringValidator.checkKey("the name of a timer", name, 1);
+        return RowKeys.with(RowKeys.timers(key(), existing().incarnation()), name);
+    }
+
+    @Override
+    public <T> void send(EntityType<T> type, String key, Command<T, ?> command) {
+        post(type, key, command, null);
+    }
+
+    @Override
+    public <T> void send(EntityType<T> type, String key, Command<T, ?> command, Command<S, ?> refund) {
+        post(type, key, command, schemas.encodeMessage(schema, refund));
+    }
+
+    private <T> void post(EntityType<T> type, String to, Command<T, ?> command, byte @Nullable [] refund) {
+        scope.requireInside();
+        boolean isOwnType = type.name().equals(schema.name());
+        Letter letter = new Letter(
+                to,
+                schemas.encodeMessage(EntitySchema.of(type), command),
+                key(),
+                schema.name(),
+                isOwnType ? "" : ownShards,
+                refund,
+                null);
+        Batch.Send message = Batch.Send.of(isOwnType ? ownShards : type.name(), type.name(), letter);
+        if (message.letter().length > Letter.MAX_BYTES) {
+            throw scope.fail(
+                    RequestFailureReason.Kind.TOO_LARGE,
+                    "message and refund: " + message.letter().length + " bytes, must not exceed " + Letter.MAX_BYTES
+                            + ". Nothing is changed; send several smaller ones");
+        }
+        draft.add(
+                message,
+                new SchemaTaggedValue(letter.command()).tagBytes()
+                        + (refund == null ? 0 : new SchemaTaggedValue(refund).tagBytes()));
+    }
+
+    @Override
+    public Optional<Refusal> refundReason() {
+        return Optional.ofNullable(order.refundReason()).map(RequestFailureReason::refusal);
+    }
+}

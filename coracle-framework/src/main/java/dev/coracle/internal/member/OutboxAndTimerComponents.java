@@ -1,0 +1,281 @@
+package dev.coracle.internal.member;
+
+import dev.coracle.Usage;
+import dev.coracle.World;
+import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.effects.EffectsStatus;
+import dev.coracle.effects.SchemaRecordingStateMachine;
+import dev.coracle.internal.base.GroupMemberIdentity;
+import dev.coracle.internal.effects.leader.ChecksumMismatchResolver;
+import dev.coracle.internal.effects.leader.ClockSkewLeaderTransfer;
+import dev.coracle.internal.effects.leader.ClockSkewMonitor;
+import dev.coracle.internal.effects.leader.ClockSkewPeerSelector;
+import dev.coracle.internal.effects.leader.DecidingStateMachineRunner;
+import dev.coracle.internal.effects.leader.DeterminismChecksumProposer;
+import dev.coracle.internal.effects.leader.DueTimerProposer;
+import dev.coracle.internal.effects.leader.EntryTimestampClock;
+import dev.coracle.internal.effects.leader.EventBatchSender;
+import dev.coracle.internal.effects.leader.GroupDeletionFence;
+import dev.coracle.internal.effects.leader.IdempotencyKeyExpirer;
+import dev.coracle.internal.effects.leader.IdempotencyKeyMemoryTracker;
+import dev.coracle.internal.effects.leader.InterGroupMessageReceiver;
+import dev.coracle.internal.effects.leader.InterGroupMessageSender;
+import dev.coracle.internal.effects.leader.MessageAckFetcher;
+import dev.coracle.internal.effects.leader.MessageGapTracker;
+import dev.coracle.internal.effects.leader.MessageRecipientIdRecorder;
+import dev.coracle.internal.effects.leader.OutboxAdminRequestHandler;
+import dev.coracle.internal.effects.leader.OutboxAndTimerEnablementPolicy;
+import dev.coracle.internal.effects.leader.OutboxAndTimerEntryProposer;
+import dev.coracle.internal.effects.leader.OutboxAndTimerMemoryLimits;
+import dev.coracle.internal.effects.leader.OutboxAndTimerProcessor;
+import dev.coracle.internal.effects.leader.OutboxAndTimerStatusReporter;
+import dev.coracle.internal.effects.leader.OutboxAndTimerThread;
+import dev.coracle.internal.effects.leader.OutboxBackpressureGate;
+import dev.coracle.internal.effects.leader.OutboxDispatcher;
+import dev.coracle.internal.effects.leader.ProposalThrottle;
+import dev.coracle.internal.effects.leader.RequiredVersionProposer;
+import dev.coracle.internal.effects.leader.StateMachineLivenessProbe;
+import dev.coracle.internal.effects.state.OutboxAndTimerEntryApplier;
+import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.local.MembershipAndLeaderTracker;
+import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.state.RunningCommandTracker;
+import dev.coracle.internal.version.CommandVersionGate;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Assembles the leader-side components that carry out one group's effects (events, timers and messages). A group that
+ * uses no effects starts no thread for them.
+ */
+public final class OutboxAndTimerComponents implements AutoCloseable {
+    final OutboxBackpressureGate admission;
+    final MessageRecipientIdRecorder addresses;
+    final InterGroupMessageReceiver<?> intake;
+    private final OutboxAndTimerProcessor work;
+    final ClockSkewMonitor clocks;
+    final ChecksumMismatchResolver changes;
+
+    /** Runs a {@link DecidingStateMachine} on the leader. Null for any other kind of state machine. */
+    private final @Nullable DecidingStateMachineRunner<?, ?> decisions;
+
+    private final Supplier<String> schemaProblem;
+    private final OutboxAndTimerState state;
+    private final OutboxAndTimerMemoryLimits limits;
+    private final OutboxAndTimerThread worker;
+    private final OutboxAndTimerStatusReporter report;
+
+    private final OutboxAdminRequestHandler control;
+
+    <C, R extends @Nullable Object> OutboxAndTimerComponents(
+            MemberConfiguration<C, R, ?> settings,
+            OutboxAndTimerEntryApplier<?, ?> rules,
+            Supplier<Membership> membership,
+            RunningCommandTracker tracker,
+            MemberThreadsAndListeners resources,
+            DeferredRaftNodeReference node,
+            ProcessWideServices context,
+            MembershipAndLeaderTracker view,
+            CommandVersionGate gate,
+            Supplier<@Nullable LeaderTaskContext> tasks) {
+        GroupMemberIdentity identity = context.identity();
+        Supplier<CompatibilityVersion> logged = () -> membership.get().table().required();
+        EntryTimestampClock clock = new EntryTimestampClock(node, resources.timing, resources.timer);
+        Supplier<CompatibilityVersion> required = () -> logged.get().max(gate.required());
+        schemaProblem = settings.machine instanceof SchemaRecordingStateMachine recording
+                ? () -> recording.schemaProblem(required.get().level())
+                : () -> "";
+        OutboxAndTimerEntryProposer proposals = new OutboxAndTimerEntryProposer(node, resources.timing, clock);
+        state = rules.state();
+        limits = new OutboxAndTimerMemoryLimits(state, settings, resources.threads.heap());
+        worker = new OutboxAndTimerThread(() -> resources
+                .threads
+                .forPurpose(World.Purpose.TIMERS)
+                .worker("coracle-timer-effects-" + Long.toUnsignedString(node.id()), resources.lifecycle::fail));
+        ProposalThrottle pacer = new ProposalThrottle(limits, proposals, worker, resources.log);
+
+        GroupDeletionFence closure = new GroupDeletionFence(state, proposals, identity.clusterId());
+        RequiredVersionProposer version = new RequiredVersionProposer(
+                state, settings, logged, context.versions(), gate, proposals, resources.timer, worker);
+        OutboxAndTimerEnablementPolicy beginPolicy = new OutboxAndTimerEnablementPolicy(
+                rules, settings, identity, proposals, resources.timer, gate, context.versions(), version);
+        addresses =
+                new MessageRecipientIdRecorder(state, context.recipients(), proposals, worker, identity.clusterId());
+        MessageGapTracker gaps = new MessageGapTracker(state, addresses, proposals);
+        OutboxDispatcher dispatcher = new OutboxDispatcher(
+                state,
+                new EventBatchSender(settings, resources.threads::publishers, identity.clusterId()),
+                new InterGroupMessageSender(addresses, gaps, proposals, gate, limits),
+                proposals,
+                worker,
+                resources.log);
+        changes = new ChecksumMismatchResolver(
+                rules.detector(),
+                membership,
+                context.contacts(),
+                context.caller(),
+                proposals,
+                resources.timer,
+                this::wake);
+        rules.detector().onMismatch(changes::begin);
+        work = new OutboxAndTimerProcessor(
+                beginPolicy,
+                addresses,
+                dispatcher,
+                new DueTimerProposer(state, closure, limits, pacer, proposals, worker),
+                version,
+                changes,
+                new DeterminismChecksumProposer(
+                        state, settings.deciding() != null, settings.applicationVersion, proposals, worker),
+                new IdempotencyKeyExpirer(state, proposals, worker),
+                proposals,
+                worker);
+        DecidingStateMachine<C, R> deciding = settings.deciding();
+        report = new OutboxAndTimerStatusReporter(
+                state, limits, dispatcher, proposals, gaps, deciding, settings.group, identity.clusterId());
+        decisions = deciding == null
+                ? null
+                : new DecidingStateMachineRunner<>(
+                        deciding,
+                        settings,
+                        new DecidingStateMachineRunner.Conditions(
+                                beginPolicy,
+                                closure,
+                                limits,
+                                report,
+                                required,
+                                new StateMachineLivenessProbe(view::members, context.caller(), proposals),
+                                view::members),
+                        tracker,
+                        proposals,
+                        worker,
+                        resources.threads.taskHandlers(),
+                        resources.lifecycle::fail);
+        clocks = new ClockSkewMonitor(
+                proposals,
+                new ClockSkewPeerSelector(
+                        view::members,
+                        context.caller(),
+                        context.hostContext()
+                                .map(hosts -> new ClockSkewPeerSelector.Hosts(hosts.contacts(), hosts.caller()))),
+                resources.timer,
+                new ClockSkewLeaderTransfer(tasks, resources.log),
+                this::wake);
+        clock.checkBy(clocks::begin);
+        admission = new OutboxBackpressureGate(
+                state,
+                beginPolicy,
+                closure,
+                limits,
+                pacer,
+                report,
+                settings,
+                context.dialect().format(),
+                proposals);
+        MessageAckFetcher receipts = new MessageAckFetcher(state, addresses, proposals, work::readyTerm);
+        intake = new InterGroupMessageReceiver<>(
+                settings, state, beginPolicy, addresses, receipts, closure, limits, pacer, report, proposals);
+        control = new OutboxAdminRequestHandler(
+                state, report, beginPolicy, gaps, closure, proposals, this::wake, identity.clusterId());
+        IdempotencyKeyMemoryTracker keyAccounting = new IdempotencyKeyMemoryTracker(limits, worker, resources.timing);
+        state.onUnrecorded(work::wake);
+        state.onChange(growthBytes -> {
+            if (decisions == null) {
+                pacer.onGrowth(growthBytes);
+            } else {
+                // A DecidingStateMachine checks the free memory itself before it proposes commands, so only notify it
+                // of the change. Throttling its commands would also slow down incoming messages.
+                decisions.onChange();
+            }
+            limits.account();
+            keyAccounting.wake();
+            if (state.isUsed()) {
+                clock.use();
+            }
+            work.onChange(state.sizes());
+        });
+    }
+
+    private void wake() {
+        work.wake();
+        if (decisions != null) {
+            decisions.wake();
+        }
+    }
+
+    void onLeader(long leader, long term) {
+        work.onLeader(leader, term);
+        if (decisions != null) {
+            decisions.onLeader(leader, term);
+        }
+    }
+
+    // The cast is safe, because the processor was created with the same command and result types.
+    @SuppressWarnings("unchecked")
+    <C, R extends @Nullable Object> @Nullable DecidingStateMachineRunner<C, R> decisions() {
+        return (DecidingStateMachineRunner<C, R>) decisions;
+    }
+
+    /** Returns why the member is not ready although it has caught up, or the empty string if the member is ready. */
+    String unreadyReason() {
+        return changes.isUnready() ? ChecksumMismatchResolver.UNREADY : schemaProblem.get();
+    }
+
+    List<String> warnings() {
+        return Stream.concat(report.warnings().stream(), clocks.warnings().stream())
+                .toList();
+    }
+
+    List<Usage> usage() {
+        return limits.usage();
+    }
+
+    /**
+     * Wakes up the delivery of outgoing messages after another group has been deleted. This group may have pending
+     * messages for the deleted group.
+     */
+    public void onDeletion() {
+        work.wake();
+    }
+
+    /**
+     * Returns whether this member has stopped carrying out effects (events, messages and timers) because its
+     * application produced different effects than the log records.
+     */
+    public boolean areWithheld() {
+        return changes.withholdsEffects();
+    }
+
+    public EffectsStatus status() {
+        return report.status();
+    }
+
+    public OutboxAndTimerState state() {
+        return state;
+    }
+
+    public OutboxAdminRequestHandler control() {
+        return control;
+    }
+
+    @Override
+    public void close() {
+        if (decisions != null) {
+            decisions.close();
+        }
+        worker.close();
+        limits.close();
+    }
+
+    void refuseUnfinishedCall() {
+        if (decisions != null) {
+            decisions.refuseUnfinishedCall();
+        }
+    }
+}

@@ -1,0 +1,547 @@
+package dev.coracle.internal.member;
+
+import dev.coracle.RequestObserver;
+import dev.coracle.StartException;
+import dev.coracle.StateMachine;
+import dev.coracle.StopReason;
+import dev.coracle.WarningSource;
+import dev.coracle.World;
+import dev.coracle.codec.Dialect;
+import dev.coracle.internal.application.ExceptionCatchingWarningSource;
+import dev.coracle.internal.application.ResettableStateMachine;
+import dev.coracle.internal.backup.BackupSource;
+import dev.coracle.internal.backup.ConsistentBackupSource;
+import dev.coracle.internal.backup.SnapshotTaker;
+import dev.coracle.internal.backup.VersionRaisingSnapshotSource;
+import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.checkpoint.DiskStateMachineLifecycle;
+import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.command.QueryRunner;
+import dev.coracle.internal.effects.state.OutboxAndTimerEntryApplier;
+import dev.coracle.internal.future.CallbackDispatcher;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.local.GroupAddressBook;
+import dev.coracle.internal.local.MemberLifecycle;
+import dev.coracle.internal.local.MemberLogAndSnapshotStores;
+import dev.coracle.internal.local.MembershipAndLeaderTracker;
+import dev.coracle.internal.local.PendingLearnerPromotions;
+import dev.coracle.internal.membership.LeadershipHandover;
+import dev.coracle.internal.membership.LearnerPromoter;
+import dev.coracle.internal.membership.MemberRemovalHandler;
+import dev.coracle.internal.read.LocalReadService;
+import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.request.MemberToLeaderRequestRouter;
+import dev.coracle.internal.request.PendingRequestTracker;
+import dev.coracle.internal.request.RequestRetryQueue;
+import dev.coracle.internal.request.RequestTraceFactory;
+import dev.coracle.internal.request.RetryAndDeadlineScheduler;
+import dev.coracle.internal.route.InProcessRpcCaller;
+import dev.coracle.internal.route.LocalNodeLeaderLocator;
+import dev.coracle.internal.route.MonitoredPeerRegistry;
+import dev.coracle.internal.route.RemoteRequestRouter;
+import dev.coracle.internal.route.RequestClockAndTimeouts;
+import dev.coracle.internal.settings.LogEntryToSkip;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.state.LogFormat;
+import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.internal.status.MemberEventCounters;
+import dev.coracle.internal.status.MemberReportCollector;
+import dev.coracle.internal.status.MemberStatusProvider;
+import dev.coracle.internal.status.SnapshotTransferTracker;
+import dev.coracle.internal.verify.ClusterStateVerifier;
+import dev.coracle.internal.verify.LocalStateDigester;
+import dev.coracle.internal.version.CommandVersionGate;
+import dev.coracle.internal.world.BlockingWaitUtils;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.StorageException;
+import dev.coracle.transport.grpc.CallHandler;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates the components of one member of a group, wires them together, and stops them. To start the member, call
+ * {@link #prepare}, give the {@link #replica} its initial membership, and then run the {@link RaftNodeStarter}.
+ */
+public final class RaftMemberComponents<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
+    private final MemberConfiguration<C, R, S> settings;
+    private final MemberThreadsAndListeners resources;
+    private final DeferredRaftNodeReference node;
+    private final ProcessWideServices context;
+
+    private final ResettableStateMachine<C, R> machine;
+    private final MemberLogAndSnapshotStores stores;
+    private final SnapshotTransferTracker transfers;
+    private final ReplicatedState<C, R> replica;
+    private final MembershipAndLeaderTracker view;
+    private final PendingLearnerPromotions joiners;
+
+    private final MemberToLeaderRequestRouter route;
+    private final PendingRequestTracker requests;
+    private final CommandVersionGate gate;
+    private final OutboxAndTimerEntryApplier<C, R> rules;
+    private final OutboxAndTimerComponents effects;
+    private final CommandSender<C, R> commands;
+    private final QueryRunner<C, R> queries;
+    private final LocalReadService<S> reads;
+
+    private final LeadershipHandover leadership;
+    private final MemberRemovalHandler departure;
+    private final MemberStatusProvider status;
+    private final MemberReportCollector reports;
+    private final SnapshotTaker snapshots;
+    private final BackupSource backups;
+    private final LocalStateDigester digest;
+
+    private final GroupRpcDispatcher calls;
+    private final GroupStateChangeDispatcher observer;
+
+    /**
+     * The route to the leader for queries. It is separate from {@link #route} because a query that may have hung or
+     * crashed a leader must not be retried on the next one.
+     */
+    private final LeaderRequestRouter queryRoute;
+
+    /**
+     * The components that this member needs to run requests as leader. The object is created on first use. A race is
+     * harmless, because all threads would create equal instances.
+     */
+    private volatile @Nullable LeaderTaskContext taskContext;
+
+    /** Reads the log for backups. Set by {@link #prepare}. */
+    private volatile ConsistentBackupSource.@Nullable Log log;
+
+    /** Opens the member's snapshot store and creates its components, without starting any of them. */
+    public RaftMemberComponents(
+            MemberConfiguration<C, R, S> settings,
+            MemberThreadsAndListeners resources,
+            DeferredRaftNodeReference node,
+            ProcessWideServices context)
+            throws StorageException {
+        this.settings = settings;
+        this.resources = resources;
+        this.node = node;
+        this.context = context;
+        MemberLifecycle lifecycle = resources.lifecycle;
+        World.Threads threads = resources.threads;
+        World.Worker worker = resources.worker;
+        RetryAndDeadlineScheduler timer = resources.timer;
+        MemberClockAndTimeouts timing = resources.timing;
+        GroupAddressBook contacts = context.contacts();
+        MemberEventCounters counters = new MemberEventCounters();
+
+        machine = new ResettableStateMachine<>(settings.machine, settings.applied);
+        PeerStorageTypeTracker others = new PeerStorageTypeTracker(node, context.versions(), this::reports, timing);
+        DiskStateMachineLifecycle.MemberServices surroundings = new DiskStateMachineLifecycle.MemberServices(
+                lifecycle::fail, resources.backupWorker, timing.electionNanos(), others, resources.log);
+        stores = context.storage().open(machine, surroundings);
+        transfers = new SnapshotTransferTracker(stores.streams());
+        rules = new OutboxAndTimerEntryApplier<>(settings, context.storage().agreements());
+        replica = newReplica(context.dialect().format());
+        view = new MembershipAndLeaderTracker(node, replica, contacts);
+        joiners = new PendingLearnerPromotions(contacts);
+
+        route = new MemberToLeaderRequestRouter(
+                node,
+                this::taskContext,
+                context.dialect().foreignLeaders(),
+                timer,
+                timing,
+                threads.codecs(),
+                context.results());
+        requests = new PendingRequestTracker(
+                new MemberRequestRouteProvider(
+                        route, resources.callbacks, node, view, counters, !settings.group.isEmpty()),
+                settings.maxPendingBytes,
+                settings.budgets.openPending(settings.maxEntryBytes + PendingRequestTracker.REQUEST_OVERHEAD_BYTES),
+                settings.requestTimeout,
+                settings.isHost()
+                        ? RequestTraceFactory.NONE
+                        : new RequestTraceFactory(settings.requestObserver, settings.group));
+        gate = CommandVersionGate.ofMember(route, context.versionRaise(), context.versions());
+        effects = new OutboxAndTimerComponents(
+                settings,
+                rules,
+                replica::membership,
+                replica.tracker(),
+                resources,
+                node,
+                context,
+                view,
+                gate,
+                this::taskContext);
+        commands = newCommands();
+        queries = new QueryRunner<>(settings.machine, settings.commands, route, node, timing.electionNanos());
+        reads = new LocalReadService<>(settings.machine, node, requests, view, context.caller(), timer, timing);
+
+        leadership = new LeadershipHandover(node, replica, this::taskContext, resources.log, timing);
+        departure = new MemberRemovalHandler(node.id(), context.storage(), lifecycle, route, worker, timer, timing);
+        status = newStatus(counters);
+        reports = new MemberReportCollector(status, context.caller(), worker, timer, timing);
+        snapshots = new SnapshotTaker(
+                this::taskContext, view::members, route, settings.requestTimeout, timing.electionNanos());
+        backups = new BackupSource(
+                snapshots,
+                snapshot -> VersionRaisingSnapshotSource.of(
+                        stores.openSnapshot(snapshot), context.versions().required(), replica.required()),
+                context.identity(),
+                contacts::ownAddress,
+                timing.clock(),
+                resources.backupWorker);
+        digest = new LocalStateDigester(
+                node.id(),
+                resources.log,
+                replica::pinDigest,
+                replica.pinPermit(),
+                replica::membership,
+                replica.tracker(),
+                threads.worker("coracle-verify-" + Long.toUnsignedString(node.id())),
+                timing);
+        replica.onMark(digest::onMark);
+
+        LeaderTaskRpcHandler<C, R> tasks = new LeaderTaskRpcHandler<>(
+                settings,
+                replica.format(),
+                node,
+                this::taskContext,
+                route,
+                gate,
+                queries,
+                effects.<C, R>decisions(),
+                effects.intake,
+                effects.control());
+        calls = new GroupRpcDispatcher(
+                context.identity(),
+                node,
+                view,
+                tasks,
+                status,
+                snapshots,
+                digest,
+                effects.clocks,
+                effects.changes,
+                worker,
+                timing);
+        RequestClockAndTimeouts sender =
+                RequestClockAndTimeouts.of(node, timer, timing, settings.repeatLostQueries, threads.codecs());
+        CallHandler own = calls::handle;
+        queryRoute = new RemoteRequestRouter(
+                sender,
+                new LocalNodeLeaderLocator(
+                        node,
+                        contacts,
+                        new MonitoredPeerRegistry(sender, context.caller()),
+                        new InProcessRpcCaller(() -> own)),
+                new RequestRetryQueue(),
+                context.results(),
+                RemoteRequestRouter.Limit.NONE);
+
+        observer = new GroupStateChangeDispatcher(
+                node,
+                counters,
+                context::protocol,
+                route,
+                queries,
+                effects,
+                joiners,
+                resources.listeners,
+                worker,
+                timing.clock(),
+                resources.log);
+    }
+
+    /** Runs a query on the leader's state machine. */
+    public CompletableFuture<R> query(C question, Duration timeout, boolean mayWait) {
+        return context.identity().dialect() == Dialect.NATIVE
+                ? commands.query(queryRoute, question, timeout, mayWait)
+                : requests.failed(
+                        RequestObserver.Kind.QUERY,
+                        requests.exception(ReplyCallbackFactory.refused(
+                                "a cluster of raft-rs's dialect has no queries; use read instead")));
+    }
+
+    private ReplicatedState<C, R> newReplica(LogFormat format) {
+        Function<? super S, String> stateText = settings.snapshotFormatter;
+        return new ReplicatedState<>(
+                machine,
+                stores.machine(),
+                settings.commands,
+                settings.results,
+                settings.formatter,
+                stateText == null ? null : () -> stateText.apply(settings.machine),
+                format,
+                settings.olderMembers,
+                rules);
+    }
+
+    private CommandSender<C, R> newCommands() {
+        // A session ID consists of a log index and this nonce. The index is unique only within a cluster, so the nonce
+        // must differ between clusters. The nonce combines the data directory's ID with the cluster ID. The directory's
+        // ID alone is not enough, because a new cluster that is recovered from this directory has the same directory
+        // ID.
+        long nonce = context.identity().incarnation() ^ context.identity().clusterId();
+        return new CommandSender<>(
+                new CommandSender.Options<>(
+                        settings.commands,
+                        settings.results,
+                        settings.commandCheck,
+                        settings::neededBy,
+                        replica.format(),
+                        () -> nonce,
+                        settings.maxEntryBytes,
+                        settings::name),
+                requests,
+                gate);
+    }
+
+    private MemberStatusProvider newStatus(MemberEventCounters counters) {
+        WarningSource machineStatus = settings.machine instanceof WarningSource source
+                ? new ExceptionCatchingWarningSource(source, resources.log)
+                : List::of;
+        return new MemberStatusProvider(
+                node,
+                view,
+                context.storage(),
+                context.contacts(),
+                counters,
+                transfers,
+                List.of(
+                        context::identityWarnings,
+                        replica.skips()::warnings,
+                        replica.snapshotGuard()::warnings,
+                        () -> context.protocol().warnings(),
+                        context::certificateWarnings,
+                        effects::warnings,
+                        rules.detector()::warnings,
+                        machineStatus::warnings),
+                () -> Stream.concat(machineStatus.usage().stream(), effects.usage().stream())
+                        .toList(),
+                context::hostedGroups,
+                () -> context.protocol().lacksVote(),
+                () -> effects.unreadyReason(),
+                resources.threads.heap(),
+                replica::sessionBytes,
+                resources.timing,
+                settings.version());
+    }
+
+    /** Returns the components that this member needs to run requests as leader, or null until the node is running. */
+    public @Nullable LeaderTaskContext taskContext() {
+        LeaderTaskContext known = taskContext;
+        if (known != null) {
+            return known;
+        }
+        RaftNode running = node.get();
+        if (running == null) {
+            return null;
+        }
+        taskContext = new LeaderTaskContext(
+                running,
+                replica,
+                context.dialect().leaderRules(),
+                context.newcomers(),
+                effects.admission,
+                effects.<C, R>decisions(),
+                context.identity(),
+                context.caller(),
+                context.contacts(),
+                joiners,
+                resources.timing.clock(),
+                resources.timer,
+                resources.timing.electionNanos());
+        return taskContext;
+    }
+
+    /**
+     * Creates the component that requests this member's promotion to voter, starting {@code delayNanos} after it has
+     * become a learner.
+     */
+    public LearnerPromoter newPromotion(long delayNanos) {
+        return new LearnerPromoter(
+                node,
+                replica,
+                route,
+                resources.lifecycle,
+                resources.worker,
+                resources.timing,
+                context.storage(),
+                context.contacts(),
+                resources.log,
+                delayNanos);
+    }
+
+    /**
+     * Registers the order in which this member's components are closed at shutdown, and returns the object that starts
+     * the Raft node. Called once, before any RPC can arrive.
+     */
+    public RaftNodeStarter prepare() throws StartException {
+        MemberLifecycle lifecycle = resources.lifecycle;
+        MemberClockAndTimeouts timing = resources.timing;
+        resources.listeners.watch(view);
+        RaftNodeRunner runner = new RaftNodeRunner(
+                settings,
+                context,
+                stores,
+                replica,
+                machine,
+                node,
+                observer,
+                lifecycle,
+                resources.threads,
+                timing.clock());
+        log = runner::read;
+        resources.closeAtStop(
+                node.id(),
+                List.of(
+                        queries::onLeadershipLost,
+                        effects,
+                        stores.ending(),
+                        runner::closeAgents,
+                        effects::refuseUnfinishedCall,
+                        context::disconnect,
+                        runner::closeLog,
+                        this::failParkedRequests,
+                        resources.worker,
+                        backups,
+                        context::closeBackups,
+                        digest::close,
+                        runner::releaseMachine));
+        for (LogEntryToSkip entry : settings.skippedEntries) {
+            replica.skips()
+                    .add(settings.name("skipEntry"), entry, context.identity().clusterId());
+        }
+        return new RaftNodeStarter(
+                runner, node, replica, machine, rules::mayPin, lifecycle, resources.worker, timing, resources.threads);
+    }
+
+    private void failParkedRequests() {
+        route.parked().list().forEach(attempt -> resources.closeQuietly(() -> attempt.stop(route.notRunning())));
+    }
+
+    /** Transfers leadership if necessary, stops the member, and waits until it has stopped. */
+    public void close() {
+        BlockingWaitUtils.uninterruptibly(resources.threads, leadership.handOver());
+        resources.close("it was closed");
+    }
+
+    public void awaitStopped() {
+        resources.awaitStopped();
+    }
+
+    public CompletableFuture<StopReason> stopped() {
+        return resources.stoppedForApplication;
+    }
+
+    public ClusterStateVerifier newVerifier(long deadlineNanos) {
+        return new ClusterStateVerifier(requests, context.caller(), digest, 0, deadlineNanos);
+    }
+
+    public MemberConfiguration<C, R, S> settings() {
+        return settings;
+    }
+
+    public CallbackDispatcher callbacks() {
+        return resources.callbacks;
+    }
+
+    public ProcessWideServices context() {
+        return context;
+    }
+
+    public DeferredRaftNodeReference node() {
+        return node;
+    }
+
+    public SnapshotTransferTracker transfers() {
+        return transfers;
+    }
+
+    public ReplicatedState<C, R> replica() {
+        return replica;
+    }
+
+    public MembershipAndLeaderTracker view() {
+        return view;
+    }
+
+    public MemberToLeaderRequestRouter route() {
+        return route;
+    }
+
+    public PendingRequestTracker requests() {
+        return requests;
+    }
+
+    public CommandVersionGate gate() {
+        return gate;
+    }
+
+    public CommandSender<C, R> commands() {
+        return commands;
+    }
+
+    public OutboxAndTimerComponents effects() {
+        return effects;
+    }
+
+    /** Returns a source of this replica's snapshot and log entries, for a consistent backup of several groups. */
+    public ConsistentBackupSource cutSource(Runnable releaseFiles) {
+        return new ConsistentBackupSource(
+                backups,
+                replica.logHolds(),
+                rules.state(),
+                effects.control(),
+                route,
+                node,
+                Objects.requireNonNull(log),
+                effects.addresses,
+                () -> context.versions().required().max(replica.required()),
+                releaseFiles);
+    }
+
+    public LocalReadService<S> reads() {
+        return reads;
+    }
+
+    public LeadershipHandover leadership() {
+        return leadership;
+    }
+
+    public MemberRemovalHandler departure() {
+        return departure;
+    }
+
+    public MemberStatusProvider status() {
+        return status;
+    }
+
+    public MemberReportCollector reports() {
+        return reports;
+    }
+
+    public SnapshotTaker snapshots() {
+        return snapshots;
+    }
+
+    public BackupSource backups() {
+        return backups;
+    }
+
+    public GroupRpcDispatcher calls() {
+        return calls;
+    }
+
+    public GroupStateChangeDispatcher observer() {
+        return observer;
+    }
+
+    MemberThreadsAndListeners resources() {
+        return resources;
+    }
+}

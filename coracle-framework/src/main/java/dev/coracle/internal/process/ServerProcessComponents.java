@@ -1,0 +1,544 @@
+package dev.coracle.internal.process;
+
+import dev.coracle.Caller;
+import dev.coracle.Member;
+import dev.coracle.Network;
+import dev.coracle.StartException;
+import dev.coracle.StateMachine;
+import dev.coracle.StopReason;
+import dev.coracle.World;
+import dev.coracle.codec.Dialect;
+import dev.coracle.internal.backup.BackupSender;
+import dev.coracle.internal.backup.LastBackupTracker;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
+import dev.coracle.internal.base.GroupMemberIdentity;
+import dev.coracle.internal.directory.ClusterIdentityFile;
+import dev.coracle.internal.directory.CodecSchemaFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.future.CallbackDispatcher;
+import dev.coracle.internal.identity.CopiedDirectoryDetector;
+import dev.coracle.internal.identity.DuplicateClusterDetector;
+import dev.coracle.internal.identity.MemberConnectionAdmission;
+import dev.coracle.internal.local.DeferredNetworkReference;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.local.GroupAddressBook;
+import dev.coracle.internal.local.GroupStorage;
+import dev.coracle.internal.local.MemberAddressTracker;
+import dev.coracle.internal.local.MemberLifecycle;
+import dev.coracle.internal.member.MemberThreadsAndListeners;
+import dev.coracle.internal.member.ProcessWideServices;
+import dev.coracle.internal.member.RaftMemberComponents;
+import dev.coracle.internal.member.RaftNodeStarter;
+import dev.coracle.internal.membership.AddressAnnouncer;
+import dev.coracle.internal.membership.LearnerPromoter;
+import dev.coracle.internal.membership.LogBasedMembershipProtocol;
+import dev.coracle.internal.membership.MembershipFileWriter;
+import dev.coracle.internal.membership.MembershipProtocol;
+import dev.coracle.internal.membership.MovedMemberAddressFinder;
+import dev.coracle.internal.membership.PeerAddressRediscovery;
+import dev.coracle.internal.membership.RootGroupMembershipProtocol;
+import dev.coracle.internal.raftify.AddressDiscovery;
+import dev.coracle.internal.raftify.MemberRemovalDetector;
+import dev.coracle.internal.raftify.RaftifyGrpcRequestHandler;
+import dev.coracle.internal.raftify.RaftifyLeaderProxy;
+import dev.coracle.internal.raftify.RaftifyLeaderRequestForwarder;
+import dev.coracle.internal.raftify.RaftifyLibraryLogFormat;
+import dev.coracle.internal.raftify.RaftifyMembershipPolicy;
+import dev.coracle.internal.raftify.RaftifyMembershipProtocol;
+import dev.coracle.internal.request.NewMemberCompatibilityCheck;
+import dev.coracle.internal.request.NonCoracleLeaderRequestForwarder;
+import dev.coracle.internal.request.RetryAndDeadlineScheduler;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.state.CoracleLogFormat;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.internal.status.HostedGroupsStatus;
+import dev.coracle.internal.tls.CertificateRoles;
+import dev.coracle.internal.tls.MemberCertificateChecker;
+import dev.coracle.internal.version.CheckpointFormatActivator;
+import dev.coracle.internal.version.ClusterMinimumVersionRaiser;
+import dev.coracle.internal.version.DataDirectoryDowngradeGuard;
+import dev.coracle.internal.version.MemberVersionProvider;
+import dev.coracle.internal.version.MemberVersionRpc;
+import dev.coracle.internal.version.MemberVersionTracker;
+import dev.coracle.internal.version.RaiseMinimumVersionTask;
+import dev.coracle.internal.world.BlockingWaitUtils;
+import dev.coracle.node.Disk;
+import dev.coracle.node.StorageException;
+import dev.coracle.node.Transport;
+import dev.coracle.raft.RandomSource;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.function.LongFunction;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Assembles and starts the components that exist once per process: the data directory, the port, the addresses of the
+ * other processes, and the checks of their identities and versions. These components depend on the <em>root group</em>,
+ * which is the Raft group whose members are the cluster's processes. They follow its membership, use its worker
+ * threads, and stop with it.
+ */
+public final class ServerProcessComponents<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
+    private final MemberConfiguration<C, R, S> settings;
+    private final World world;
+    private final MultiGroupStartupHooks hosting;
+    private final DataDirectory directory;
+    private final MemberCertificateChecker certificate;
+    private final MemberLifecycle lifecycle;
+    private final World.Worker worker;
+    private final RetryAndDeadlineScheduler timer;
+    private final MemberClockAndTimeouts timing;
+
+    private final DeferredNetworkReference network = new DeferredNetworkReference();
+    private final MemberAddressTracker contacts;
+    private final DataDirectoryDowngradeGuard floor;
+    private final MemberVersionTracker versions;
+    private final DuplicateClusterDetector founderCheck;
+    private final MembershipFileWriter recorder;
+    private final RootGroupMembershipProtocol protocol;
+    private final BackupSender backups;
+    private final LastBackupTimeRecorder lastBackup;
+
+    private final DeferredRaftNodeReference node;
+    private final RaftMemberComponents<C, R, S> root;
+
+    /** Starts a process's components and its root group. See {@link MemberStarter#start} for when this method returns. */
+    public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> ServerProcessComponents<C, R, S> start(
+            MemberConfiguration<C, R, S> settings, World world) throws StartException, StorageException {
+        return start(settings, world, MultiGroupStartupHooks.SINGLE);
+    }
+
+    public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> ServerProcessComponents<C, R, S> start(
+            MemberConfiguration<C, R, S> settings, World world, MultiGroupStartupHooks hosting)
+            throws StartException, StorageException {
+        DataDirectory directory = open(settings, world.disk());
+        MemberThreadsAndListeners resources = newResources(settings, world, directory, hosting);
+        boolean started = false;
+        try {
+            long deadlineNanos = world.clock().nanoTime() + settings.startTimeoutNanos();
+            if (settings.certificateRoles && settings.channelCredentials != null) {
+                settings.channelCredentials = CertificateRoles.checkingSigners(settings.channelCredentials);
+            }
+            MemberCertificateChecker certificate = new MemberCertificateChecker(
+                    settings.serverCredentials, settings.channelCredentials, settings.certificateRoles, world.clock());
+            ClusterIdentityFile file = new DataDirectoryInitializer(
+                            settings, world, resources.worker, directory, resources.lifecycle.stopped())
+                    .prepare(deadlineNanos);
+            if (settings.mode instanceof MemberConfiguration.Mode.Founders) {
+                // Compute a new deadline, because waiting for the other initial members can take arbitrarily long, and
+                // must not use up the time for joining.
+                deadlineNanos = world.clock().nanoTime() + settings.startTimeoutNanos();
+            }
+            settings.kind = ApplicationKindCompatibility.moreSpecific(settings.kind, file.kind());
+            CodecSchemaFile shape = new CodecSchemaFile(world.disk(), directory);
+            shape.check(settings);
+            RandomSource backoff = new SplittableRandom(world.random().nextLong())::nextInt;
+            long startNonce = world.random().nextLong();
+            ServerProcessComponents<C, R, S> host =
+                    new ServerProcessComponents<>(settings, world, resources, directory, shape, certificate, hosting);
+            hosting.assemble(host.root, resources, directory, host.network);
+            host.run(backoff, startNonce, deadlineNanos);
+            started = true;
+            return host;
+        } finally {
+            if (!started) {
+                resources.close("it did not start");
+            }
+        }
+    }
+
+    /** Opens and locks the data directory. */
+    private static DataDirectory open(MemberConfiguration<?, ?, ?> settings, Disk disk)
+            throws StartException, StorageException {
+        Path path = settings.dataDirectory;
+        if (path == null) {
+            return DataDirectory.inMemory();
+        }
+        if (settings.isHost()) {
+            return DataDirectory.openForHost(disk, path);
+        }
+        return settings.logStore == null ? DataDirectory.open(disk, path) : DataDirectory.openWithOtherLog(disk, path);
+    }
+
+    /**
+     * Creates the threads and listeners of the process's first Raft group (the root group). Closing the returned object
+     * unlocks the data directory.
+     */
+    private static MemberThreadsAndListeners newResources(
+            MemberConfiguration<?, ?, ?> settings,
+            World world,
+            DataDirectory directory,
+            MultiGroupStartupHooks hosting) {
+        try {
+            CallbackDispatcher callbacks = new CallbackDispatcher(world.threads(), settings.callbackExecutor);
+            String name = String.valueOf(directory.path().getFileName());
+            return new MemberThreadsAndListeners(settings, world.threads(), world.clock(), callbacks, name, () -> {
+                try {
+                    hosting.closeFiles();
+                } finally {
+                    directory.close();
+                }
+            });
+        } catch (RuntimeException | Error e) {
+            directory.close();
+            throw e;
+        }
+    }
+
+    private ServerProcessComponents(
+            MemberConfiguration<C, R, S> settings,
+            World world,
+            MemberThreadsAndListeners resources,
+            DataDirectory directory,
+            CodecSchemaFile shape,
+            MemberCertificateChecker certificate,
+            MultiGroupStartupHooks hosting)
+            throws StorageException {
+        this.settings = settings;
+        this.world = world;
+        this.hosting = hosting;
+        this.directory = directory;
+        this.certificate = certificate;
+        lifecycle = resources.lifecycle;
+        worker = resources.worker;
+        timer = resources.timer;
+        timing = resources.timing;
+        GroupMemberIdentity identity =
+                directory.member().withKind(settings.kind).identity();
+        node = new DeferredRaftNodeReference(identity.id(), lifecycle);
+
+        long firstSequence = world.random().nextLong();
+        RaftifyLibraryLogFormat raftify =
+                identity.dialect() == Dialect.RAFT_RS ? new RaftifyLibraryLogFormat(firstSequence) : null;
+        LongFunction<@Nullable String> hints =
+                id -> raftify == null ? directory.member().peers().get(id) : raftify.addressOf(id);
+        contacts = new MemberAddressTracker(node, this::membership, directory, hints, network, worker, timing);
+        MemberVersionRpc versionCall = new MemberVersionRpc(network, timer, timing);
+        floor = new DataDirectoryDowngradeGuard(settings.version(), directory, this::membership, versionCall, worker);
+        versions = new MemberVersionTracker(
+                settings, node, this::membership, directory, contacts, versionCall, worker, timer, timing);
+        founderCheck = new DuplicateClusterDetector(
+                settings, directory, world.clock(), worker, node::hasReplayed, this::wasAlwaysAlone, lifecycle::stop);
+
+        RaftifyLeaderRequestForwarder forwarder = raftify == null ? null : newForwarder(raftify);
+        ProcessWideServices.DialectRules dialect = raftify == null || forwarder == null
+                ? new ProcessWideServices.DialectRules(
+                        CoracleLogFormat.INSTANCE, hosting.leaderRules(), NonCoracleLeaderRequestForwarder.NONE)
+                : new ProcessWideServices.DialectRules(raftify, new RaftifyMembershipPolicy(), forwarder);
+        GroupStorage storage = new RootGroupStorage(settings, world, directory, shape, hosting);
+        ProcessWideServices context = new RootContext(
+                identity, dialect, storage, new ClusterMinimumVersionRaiser(floor, versionCall, timing));
+        root = new RaftMemberComponents<>(settings, resources, node, context);
+
+        recorder = new MembershipFileWriter(node, root.replica(), directory, contacts, lifecycle, worker, timing);
+        protocol = raftify == null || forwarder == null ? nativeProtocol() : raftifyProtocol(raftify, forwarder);
+        backups = new BackupSender(root.backups(), world.clock(), resources.backupWorker);
+        lastBackup = new LastBackupTimeRecorder(
+                directory, root.view()::members, network, resources.backupWorker, timer, timing);
+        root.callbacks().forbidWaitsWhen(root.replica().tracker()::isInsideApply);
+    }
+
+    private RootGroupMembershipProtocol nativeProtocol() {
+        List<String> seeds = settings.seedAddresses();
+        AddressAnnouncer announcer = new AddressAnnouncer(
+                node, root.replica(), directory, root.view(), root.route(), network, worker, timing);
+        return new LogBasedMembershipProtocol(
+                root.replica(),
+                directory,
+                announcer,
+                root.newPromotion(0),
+                new PeerAddressRediscovery(
+                        node,
+                        root.replica(),
+                        directory,
+                        contacts,
+                        root.view(),
+                        root.departure(),
+                        announcer,
+                        worker,
+                        timing,
+                        seeds),
+                new MovedMemberAddressFinder(node, root.replica(), contacts, root.route(), worker, timing, seeds),
+                root.departure(),
+                settings.learner,
+                settings.isHost());
+    }
+
+    private RaftifyLeaderRequestForwarder newForwarder(RaftifyLibraryLogFormat format) {
+        return new RaftifyLeaderRequestForwarder((id, address) -> new RaftifyLeaderProxy(
+                node, root.replica(), directory, contacts, timer, timing, format, id, network.raftService(address)));
+    }
+
+    private RootGroupMembershipProtocol raftifyProtocol(
+            RaftifyLibraryLogFormat format, RaftifyLeaderRequestForwarder forwarder) {
+        // Wait one request timeout before asking to be promoted to a voter, because the join request already asks for
+        // that. A separate request is needed only if the join added this member as a learner and then failed.
+        LearnerPromoter promotion = root.newPromotion(timing.requestNanos());
+        return new RaftifyMembershipProtocol(
+                node,
+                root.replica(),
+                directory,
+                promotion,
+                root.departure(),
+                recorder,
+                new AddressDiscovery(
+                        node, root.replica(), directory, contacts, root.view(), format, network, worker, timing),
+                new MemberRemovalDetector(
+                        node, root.replica(), contacts, root.departure(), worker, network, timing.electionNanos()),
+                forwarder,
+                network,
+                worker,
+                timing,
+                format);
+    }
+
+    private Membership membership() {
+        return root.replica().membership();
+    }
+
+    private boolean wasAlwaysAlone() {
+        MemberTable table = membership().table();
+        return table.members().size() <= 1 && table.removed().isEmpty();
+    }
+
+    private void run(RandomSource backoff, long startNonce, long deadlineNanos)
+            throws StartException, StorageException {
+        RaftNodeStarter nodeStart = root.prepare();
+        Network bound = bind(directory.member(), backoff);
+        network.set(bound);
+        StopReason early = lifecycle.stopReason();
+        if (early != null) {
+            // The member was stopped during its start. The shutdown code may have run before the network existed, so
+            // close the network here.
+            bound.close();
+            throw BlockingWaitUtils.stoppedDuringStart(early);
+        }
+        ClusterIdentityFile file = directory.change(known -> known.withAddress(advertisedAddress(known, bound)));
+        bound.advertise(file.address());
+        certificate.watch(file.id(), file.address(), worker);
+        bound.tellStarts(directory.recordStart(startNonce));
+
+        ReplicatedState<C, R> replica = root.replica();
+        MembershipObserver observer =
+                new MembershipObserver(node.id(), contacts, network, protocol, recorder, floor, root.observer());
+        replica.begin(
+                settings.isHost()
+                        ? Membership.requiring(CompatibilityVersion.ofHosts(false))
+                        : protocol.initialMembership(file),
+                current -> {
+                    hosting.onMembership(current);
+                    observer.onMembership(current);
+                });
+        new MemberStarter(
+                        nodeStart,
+                        node,
+                        root.view(),
+                        protocol,
+                        recorder.membershipApplied(),
+                        lifecycle,
+                        network,
+                        worker,
+                        timing,
+                        world.threads(),
+                        directory,
+                        hosting::onNodeStarted)
+                .start(settings, deadlineNanos);
+        versions.poll();
+        if (file.kind().isEmpty()) {
+            ApplicationKindRecorder.watch(replica.replayedKind(), settings.kind, node, directory, worker);
+        }
+        if (settings.isOnDisk()) {
+            new CheckpointFormatActivator(node, replica, root.gate(), worker, timing).poll();
+        }
+    }
+
+    /** Opens the port. Calls may arrive even before this returns. */
+    private Network bind(ClusterIdentityFile file, RandomSource backoff) throws StartException {
+        ReplicatedState<C, R> replica = root.replica();
+        CopiedDirectoryDetector copies = new CopiedDirectoryDetector(contacts, directory, lifecycle, worker, timing);
+        MemberConnectionAdmission admission =
+                new MemberConnectionAdmission(file.id(), settings, replica, directory, contacts, copies, lifecycle);
+        World.Binding binding = new World.Binding(
+                file.id(),
+                file.clusterId(),
+                file.incarnation(),
+                file.dialect(),
+                settings.raftAddress,
+                root.transfers(),
+                settings.maxSnapshotTransfers,
+                settings.snapshotBytesPerSecond,
+                backoff,
+                admission,
+                new PeerConnectionObserver(
+                        replica, contacts, copies, versions, founderCheck, root.departure(), lifecycle, worker),
+                hosting.calls(new ProcessWideRpcDispatcher(
+                        root.calls(), admission, floor, backups, lastBackup, worker, settings, directory)),
+                settings.isHost()
+                        ? null
+                        : new RaftifyGrpcRequestHandler<>(
+                                node,
+                                replica,
+                                root.view(),
+                                root.route(),
+                                root.gate(),
+                                protocol,
+                                root.status(),
+                                root.snapshots(),
+                                worker,
+                                settings),
+                settings.serverCredentials,
+                settings.channelCredentials);
+        try {
+            return settings.isHost()
+                    ? world.networks().bindHost(binding)
+                    : world.networks().bind(binding);
+        } catch (IOException e) {
+            throw new StartException(
+                    StartException.Kind.ADDRESS,
+                    settings.name("raftAddress") + ": " + e.getMessage()
+                            + ". It must be an address of this machine, with a port on which nothing else listens",
+                    e);
+        }
+    }
+
+    private String advertisedAddress(ClusterIdentityFile file, Network bound) {
+        if (settings.advertiseAddress != null) {
+            return settings.advertiseAddress;
+        }
+        if (settings.mode instanceof MemberConfiguration.Mode.Listed listed) {
+            // Advertise the address from the configured member list, which all members share, rather than the bind
+            // address.
+            for (Member member : listed.members()) {
+                if (member.id() == file.id()) {
+                    return member.address();
+                }
+            }
+        }
+        return bound.boundAddress();
+    }
+
+    public RaftMemberComponents<C, R, S> root() {
+        return root;
+    }
+
+    /** Provides the process's components to its root group. */
+    private final class RootContext implements ProcessWideServices {
+        private final GroupMemberIdentity identity;
+        private final DialectRules dialect;
+        private final GroupStorage storage;
+        private final ClusterMinimumVersionRaiser raise;
+
+        RootContext(
+                GroupMemberIdentity identity,
+                DialectRules dialect,
+                GroupStorage storage,
+                ClusterMinimumVersionRaiser raise) {
+            this.identity = identity;
+            this.dialect = dialect;
+            this.storage = storage;
+            this.raise = raise;
+        }
+
+        @Override
+        public GroupMemberIdentity identity() {
+            return identity;
+        }
+
+        @Override
+        public DialectRules dialect() {
+            return dialect;
+        }
+
+        @Override
+        public MembershipProtocol protocol() {
+            return protocol;
+        }
+
+        @Override
+        public RandomGenerator random() {
+            return world.random();
+        }
+
+        @Override
+        public GroupStorage storage() {
+            return storage;
+        }
+
+        @Override
+        public GroupAddressBook contacts() {
+            return contacts;
+        }
+
+        @Override
+        public Caller caller() {
+            return network;
+        }
+
+        @Override
+        public Transport transport() {
+            return network.transport();
+        }
+
+        @Override
+        public MemberVersionProvider versions() {
+            return versions;
+        }
+
+        @Override
+        public RaiseMinimumVersionTask.Leader versionRaise() {
+            return raise;
+        }
+
+        @Override
+        public NewMemberCompatibilityCheck newcomers() {
+            return floor;
+        }
+
+        @Override
+        public List<String> identityWarnings() {
+            return founderCheck.warnings();
+        }
+
+        @Override
+        public List<String> certificateWarnings() {
+            return certificate.warnings();
+        }
+
+        @Override
+        public HostedGroupsStatus hostedGroups() {
+            return hosting.groups();
+        }
+
+        @Override
+        public Optional<Instant> certificateExpiry() {
+            return certificate.expiry();
+        }
+
+        @Override
+        public LastBackupTracker lastBackup() {
+            return lastBackup;
+        }
+
+        @Override
+        public void disconnect() {
+            try {
+                hosting.stopGroups();
+            } finally {
+                network.close();
+            }
+        }
+
+        @Override
+        public void closeBackups() {
+            backups.close();
+        }
+    }
+}

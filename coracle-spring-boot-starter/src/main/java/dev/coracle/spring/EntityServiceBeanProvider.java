@@ -1,0 +1,179 @@
+package dev.coracle.spring;
+
+import dev.coracle.entities.EntityHost;
+import dev.coracle.entities.Task;
+import dev.coracle.entities.TaskHandler;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.core.Ordered;
+
+/**
+ * Supplies Spring beans to entities, as services and task handlers. Spring does not see those beans as dependencies of
+ * the host, so they may themselves depend on the host.
+ *
+ * <p>The thread that runs entity commands never creates a singleton, because the bean's initialization may be slow or
+ * may itself wait for an entity command. While the application context is starting, only fully initialized singletons
+ * are available. Afterward, a lazy bean is created on a background thread.
+ */
+final class EntityServiceBeanProvider
+        implements EntityHost.Container,
+                SmartInitializingSingleton,
+                ApplicationListener<ContextClosedEvent>,
+                Ordered,
+                DisposableBean {
+    static final String BEAN_NAME = "coracleEntityBeanContainer";
+
+    private final ConfigurableApplicationContext context;
+    private final ConfigurableListableBeanFactory beans;
+
+    /** A cache of singleton beans by type. It keeps them available while the application context closes. */
+    private final Map<Class<?>, Object> singletons = new ConcurrentHashMap<>();
+
+    /**
+     * The background bean lookups, by type. A lookup starts when an entity command first asks for a service type that
+     * has no fully initialized singleton.
+     */
+    private final Map<Class<?>, CompletableFuture<?>> firstLookups = new ConcurrentHashMap<>();
+
+    private volatile Map<Task<?, ?>, TaskHandlerBean<?, ?>> handlers = Map.of();
+    private volatile boolean isRunning;
+
+    EntityServiceBeanProvider(ConfigurableApplicationContext context) {
+        this.context = context;
+        beans = context.getBeanFactory();
+    }
+
+    @Override
+    public void afterSingletonsInstantiated() {
+        Map<Task<?, ?>, TaskHandlerBean<?, ?>> found = new HashMap<>();
+        beans.getBeansOfType(TaskHandlerBean.class).forEach((name, bean) -> {
+            if (found.put(bean.task(), bean) != null) {
+                throw new IllegalStateException("the TaskHandlerBean " + name + " is not the only one for the task \""
+                        + bean.task().name() + "\"; remove one of them");
+            }
+        });
+        if (!found.isEmpty() && beans.getDependentBeans(BEAN_NAME).length == 0) {
+            LoggerFactory.getLogger(EntityServiceBeanProvider.class)
+                    .warn("no host uses the TaskHandlerBeans; inject the EntityHost.Container bean where you build your"
+                            + " RaftHost, and pass it to EntityHost.of(builder).container");
+        }
+        handlers = found;
+        isRunning = true;
+    }
+
+    @Override
+    public boolean isReady(Class<?> type) {
+        if (singletons.containsKey(type) || (!firstLookups.containsKey(type) && rememberIfFinished(type))) {
+            return true;
+        }
+        return isRunning
+                && firstLookups.computeIfAbsent(type, this::startLookup).isDone();
+    }
+
+    /**
+     * Caches the bean of the given type if it is a fully initialized singleton, and returns whether it did. Among
+     * several beans, uses the primary one.
+     */
+    private boolean rememberIfFinished(Class<?> type) {
+        List<String> all = List.of(beans.getBeanNamesForType(type, true, false));
+        List<String> names = all.size() == 1
+                ? all
+                : all.stream()
+                        .filter(name -> beans.containsBeanDefinition(name)
+                                && beans.getMergedBeanDefinition(name).isPrimary())
+                        .toList();
+        Object bean = names.size() == 1 && beans.containsSingleton(names.get(0)) ? beans.getBean(names.get(0)) : null;
+        // The bean may be a proxy that is not an instance of the type in its bean definition.
+        if (!type.isInstance(bean)) {
+            return false;
+        }
+        singletons.put(type, bean);
+        return true;
+    }
+
+    private CompletableFuture<?> startLookup(Class<?> type) {
+        return CompletableFuture.runAsync(() -> lookUp(type), task -> {
+            Thread thread = new Thread(null, task, "coracle-service-lookup", 0, false);
+            thread.setContextClassLoader(beans.getBeanClassLoader());
+            thread.setDaemon(true);
+            thread.start();
+        });
+    }
+
+    @Override
+    public <T> @Nullable T service(Class<T> type) {
+        Object known = singletons.get(type);
+        if (known != null) {
+            return type.cast(known);
+        }
+        CompletableFuture<?> first = firstLookups.get(type);
+        if (first != null && first.isCompletedExceptionally()) {
+            // The background lookup of the bean failed. Fail the current entity command with that exception, and let
+            // the next command retry the lookup.
+            firstLookups.remove(type, first);
+            first.join();
+        }
+        return lookUp(type);
+    }
+
+    private <T> @Nullable T lookUp(Class<T> type) {
+        T bean = beans.getBeanProvider(type).getIfAvailable();
+        if (bean != null
+                && Stream.of(BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, type))
+                        .allMatch(beans::isSingleton)) {
+            singletons.put(type, bean);
+        }
+        return bean;
+    }
+
+    @Override
+    public boolean isRunning() {
+        return isRunning;
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // The cast is safe, because each handler is stored under the task that it handles.
+    public <S, I> @Nullable TaskHandler<S, I> handler(Task<S, I> task) {
+        return (TaskHandler<S, I>) handlers.get(task);
+    }
+
+    @Override
+    public void onApplicationEvent(ContextClosedEvent event) {
+        // Ignore the closing of a child context, such as the management server's context.
+        if (event.getApplicationContext().equals(context)) {
+            destroy();
+        }
+    }
+
+    /**
+     * Makes this listener the first to learn that the context is closing. No task handler is then started after another
+     * listener has released resources.
+     */
+    @Override
+    public int getOrder() {
+        return HIGHEST_PRECEDENCE;
+    }
+
+    @Override
+    public boolean supportsAsyncExecution() {
+        return false;
+    }
+
+    @Override
+    public void destroy() {
+        isRunning = false;
+    }
+}
