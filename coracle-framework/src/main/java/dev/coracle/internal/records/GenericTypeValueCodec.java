@@ -42,7 +42,7 @@ public final class GenericTypeValueCodec implements Codec.Shaped<@Nullable Objec
 
     @Override
     public @Nullable Object decodeResult(byte[] bytes) {
-        return read(bytes, ResolvedJavaType.isComposite(type.raw()));
+        return read(bytes, values instanceof RecordEncoding || values instanceof SealedInterfaceEncoding);
     }
 
     @Override

@@ -48,7 +48,9 @@ final class JdkTypeEncodings {
         // All NaNs are equal, so they share one encoding.
         number(float.class, Float.class, 0f, (out, value) -> out.int64(Double.doubleToLongBits(value)), in -> {
             double value = Double.longBitsToDouble(in.int64());
-            TypeEncodingResolver.require(Double.compare((float) value, value) == 0, value + " does not fit a float");
+            if (Double.compare((float) value, value) != 0) {
+                throw new IllegalArgumentException(value + " does not fit a float");
+            }
             return (float) value;
         });
         number(

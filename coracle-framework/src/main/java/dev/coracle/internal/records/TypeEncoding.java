@@ -111,7 +111,9 @@ abstract class TypeEncoding {
                         writer.accept(out, value);
                     },
                     (size, in) -> {
-                        TypeEncodingResolver.require(size == 0, "a size of " + size + " must be 0");
+                        if (size != 0) {
+                            throw new IllegalArgumentException("a size of " + size + " must be 0");
+                        }
                         return reader.apply(in);
                     });
         }

@@ -154,7 +154,9 @@ final class TypeEncodingResolver {
                 (each, out) -> element.write(each, out),
                 element::read,
                 elements -> {
-                    require(elements.size() <= 1, "an Optional cannot hold " + elements.size() + " values");
+                    if (elements.size() > 1) {
+                        throw new IllegalArgumentException("an Optional cannot hold " + elements.size() + " values");
+                    }
                     return Optional.ofNullable(elements.isEmpty() ? null : elements.get(0));
                 },
                 false);
