@@ -444,7 +444,7 @@ public final class StoppedMember implements AutoCloseable {
     /**
      * Allows the restored or recovered cluster in this directory to publish its events as soon as it starts. By
      * default, publishing is suspended after a restore or recovery. This is the offline equivalent of
-     * {@link EffectsControl#releasePublishers}. Has no effect if the application uses no events, messages or timers.
+     * {@link EffectsControl#releasePublishers}.
      *
      * @throws StartException if this member is not the only member of its cluster
      */

@@ -49,8 +49,7 @@ public final class EntityHost {
     }
 
     /**
-     * Registers the object that {@link EntityView#service} returns for the given class. Shards use the object
-     * concurrently. An earlier registration for the class is replaced.
+     * Registers a dependency, such as a price list, that commands and queries look up by class with {@link EntityView#service}. The object must be thread-safe. An earlier registration for the class is replaced.
      *
      * @return this registry
      */

@@ -235,8 +235,7 @@ public final class AgentRunner implements AutoCloseable {
     }
 
     /**
-     * Sleeps until this thread may run the worker: either it was woken, or the time is up and no other thread is
-     * running the worker.
+     * Parks this thread until it is woken or the time is up. If another thread is running the worker through {@code help}, also waits for that thread to finish.
      */
     private void sleep(long nanos) {
         LockSupport.parkNanos(this, nanos);

@@ -191,7 +191,7 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     }
 
     /**
-     * Reads the fields that {@code writeLevel} wrote, and returns this version updated with them. Returns this version
+     * Reads the data format version and the flag for state on disk, and returns this version updated with them. Returns this version
      * unchanged if the sender omitted those fields.
      */
     public CompatibilityVersion readLevel(ByteReader in) throws MalformedException {

@@ -239,8 +239,9 @@ record DeploymentOperations(
             fleet.machines().forEach(fleet::awaitReady);
             read(recipient);
             if (random.nextInt(3) == 0) {
-                // Sometimes test a recovery from a single replica while the skipped entry is still in the log. The
-                // randomly scheduled recoveries rarely test this, because a snapshot usually removes the entry first.
+                // Sometimes test a recovery from a single replica while the log still holds the entry that
+                // crashed the state machine and was then skipped by the operator. Other recoveries rarely test this,
+                // because a snapshot usually removes the entry first.
                 repairs.recover(recipient, random);
             }
             return entry.isPresent();
