@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.Codec;
-import dev.coracle.GroupStatus;
 import dev.coracle.GroupType;
 import dev.coracle.HostClient;
-import dev.coracle.HostStatus;
 import dev.coracle.Member;
+import dev.coracle.RaftHost;
 import dev.coracle.RaftStatus;
+import dev.coracle.internal.hosts.RunningHost;
 import dev.coracle.sim.SimDisk;
 import dev.coracle.testkit.internal.application.RegisterStateMachine;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
@@ -17,6 +17,7 @@ import dev.coracle.testkit.internal.cluster.HostedGroupTracker;
 import dev.coracle.testkit.internal.cluster.MultiGroupCluster;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import dev.coracle.wal.WalOptions;
+import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -283,18 +284,18 @@ class HostReplacementTest {
     }
 
     @Test
-    void aStatusDuringADrainReportsNoStoppedReplica() {
+    void aStatusOmitsReplicasThatWereRemovedAfterTheRequestBegan() throws Exception {
         found(6, 12);
-        var drained = client.drain(cluster.id(0));
-        Duration end = processes.time().plus(LIMIT);
-        while (!drained.isDone()) {
-            assertThat(processes.time()).isLessThan(end);
-            HostStatus status = cluster.host(0).status();
-            assertThat(status.groups()).noneMatch(group -> group.state() == GroupStatus.State.STOPPED);
-            if (status.groups().isEmpty()) {
-                break;
-            }
-        }
-        drained.join();
+        // No public method can pause a status request after it has listed the replicas.
+        Field field = RaftHost.class.getDeclaredField("host");
+        field.setAccessible(true);
+        RunningHost host = (RunningHost) field.get(cluster.host(0));
+        var listed = host.replicas().own();
+        assertThat(host.status(listed, groups -> groups).join()).isNotEmpty();
+
+        client.drain(cluster.id(0)).join();
+        until(() -> host.replicas().own().isEmpty());
+
+        assertThat(host.status(listed, groups -> groups).join()).isEmpty();
     }
 }
