@@ -190,7 +190,7 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
     }
 
     /**
-     * Returns a copy of this type that knows which commands have no side effects. The given predicate must match only
+     * Returns a copy of this type that knows which commands add no events, messages or timers. The given predicate must match only
      * commands that never emit events, send messages or schedule timers. A group accepts such commands even when its
      * pending events, messages and timers have reached their memory limit. This also applies to commands that arrive as
      * messages from other groups.

@@ -20,7 +20,7 @@ public interface Network extends Caller {
     void advertise(String address);
 
     /**
-     * Sets this member's start history, which has one random ID for each time that the member was started. The network
+     * Sets this member's start history, which has the random IDs of up to 32 of the member's starts. The network
      * sends these IDs to the other members, so that they can detect a member that runs on a copied data directory.
      *
      * @param starts a random ID for each start with this data directory, with the current start last

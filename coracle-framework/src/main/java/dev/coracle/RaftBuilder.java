@@ -668,7 +668,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Sets a predicate that identifies the commands without side effects. Such commands never emit events, send
+     * Sets a predicate that identifies the commands that add no events, messages or timers. Such commands never emit events, send
      * messages or schedule timers, but may cancel timers. The predicate must be fast and thread-safe. By default, it
      * matches no command.
      *

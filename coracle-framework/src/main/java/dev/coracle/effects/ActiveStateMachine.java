@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * native wire protocol (dialect).
  *
  * <p>If an existing application changes from a plain {@link StateMachine} to this interface, it must pass the
- * application version of that change to {@code RaftBuilder.effectsSince}.
+ * application version of that change to {@code RaftBuilder.effectsSince} or, on hosts, {@code GroupType.effectsSince}.
  *
  * @param <C> the type of the commands
  * @param <R> the type of the results

@@ -7,7 +7,7 @@ import java.util.Objects;
  * An idempotency key (request key), chosen by the caller, that makes a command apply at most once. It does not matter
  * which client retries the command, or through which member.
  *
- * <p>The cluster retains the key for the time set with {@code RaftBuilder.keepKeys}. During that time, a retry receives
+ * <p>The cluster retains the key for the time set with {@code keepKeys} on the builder or the group's type. During that time, a retry receives
  * the original result or refusal, and a different command with the same key is refused. Keys are scoped to one group.
  *
  * @param key 1 to {@value #MAX_BYTES} bytes in UTF-8, such as the {@code Idempotency-Key} header of an HTTP request
