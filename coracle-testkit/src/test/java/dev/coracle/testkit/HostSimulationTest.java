@@ -39,6 +39,13 @@ class HostSimulationTest {
         assertThat(SeedRange.hash(ALL.run(SMALL_SEED))).isEqualTo(SeedRange.hash(report));
     }
 
+    /** In this seed, a new replica crashes after receiving its first snapshot. The simulator checks the restart. */
+    @Test
+    @Tag("slow")
+    void aNewReplicaDeletesASnapshotThatItsLogDoesNotRecord() {
+        assertThat(run(830_235, new HashSet<>()).faults()).containsKey(Fault.NEW_LEADER_IN_TRANSFER);
+    }
+
     @Test
     @Tag("long")
     @Tag("background")

@@ -87,6 +87,13 @@ public record MemberLogAndSnapshotStores(
         }
     }
 
+    /** Deletes all snapshots and their checkpoints. */
+    public void deleteSnapshots() throws StorageException {
+        for (EntryId id : snapshots.list(GROUP)) {
+            snapshots.delete(GROUP, id);
+        }
+    }
+
     private boolean names(EntryId snapshot, long member, long incarnation) {
         try (SnapshotStore.Source source = snapshots.open(GROUP, snapshot)) {
             MemberTable.Details details =

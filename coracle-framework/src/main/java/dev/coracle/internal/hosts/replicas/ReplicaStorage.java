@@ -39,7 +39,14 @@ final class ReplicaStorage implements GroupStorage {
     }
 
     @Override
-    public void markRunning(MemberLogAndSnapshotStores stores, long term) {}
+    public void markRunning(MemberLogAndSnapshotStores stores, long term) throws StorageException {
+        boolean wasAdded = replica.memberId() != replica.host() && row.seedOf(replica) == null;
+        if (wasAdded && term == 0) {
+            // This replica has never stored a term, so any snapshot is left over from a transfer that a crash
+            // interrupted. The leader sends a snapshot again, which needs the disk space.
+            stores.deleteSnapshots();
+        }
+    }
 
     @Override
     public SkippedEntryMarkerFiles skipFiles() {
