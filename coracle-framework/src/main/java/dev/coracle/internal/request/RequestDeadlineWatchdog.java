@@ -1,8 +1,7 @@
 package dev.coracle.internal.request;
 
-import java.util.LinkedHashSet;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -32,8 +31,11 @@ public final class RequestDeadlineWatchdog {
     /**
      * The requests that are running application code. The thread that removes a request must complete it. Guarded by
      * {@code this}, as is {@link #scheduled}.
+     *
+     * <p>Each request occupies a thread, so the list is short. Searching it is cheaper than computing a new object's
+     * identity hash code for a set.
      */
-    private final Set<Request> running = new LinkedHashSet<>();
+    private final List<Request> running = new ArrayList<>();
 
     private boolean scheduled;
 
