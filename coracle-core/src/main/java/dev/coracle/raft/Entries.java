@@ -27,6 +27,9 @@ final class Entries {
 
     /** Returns the longest prefix that fits into {@code maxSize} encoded bytes, but at least the first entry. */
     static List<Entry> limit(List<Entry> entries, long maxSize) {
+        if (maxSize == RaftConfig.NO_LIMIT) {
+            return entries;
+        }
         long size = 0;
         for (int i = 0; i < entries.size(); i++) {
             size += entries.get(i).limitedSize();

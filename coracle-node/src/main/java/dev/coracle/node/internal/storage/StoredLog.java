@@ -206,9 +206,7 @@ public final class StoredLog implements Storage {
             tail = emptyTailAfter(first - 1);
             tailBytes = 0;
         }
-        for (long index = first; index <= tail.lastIndex(); index++) {
-            tailBytes -= size(inTail(index, index + 1).get(0));
-        }
+        tailBytes -= size(inTail(first, tail.lastIndex() + 1));
         tail.append(entries);
         for (int i = 0; i < entries.size(); i++) {
             Entry entry = entries.get(i);
@@ -282,13 +280,13 @@ public final class StoredLog implements Storage {
     }
 
     private void evictOldest(long keptBytes, long upTo) {
-        long index = tail.firstIndex() - 1;
-        while ((tailBytes > keptBytes || tail.lastIndex() - index > MAX_CACHED_ENTRIES)
-                && index < Math.min(upTo, tail.lastIndex())) {
-            index++;
-            tailBytes -= size(inTail(index, index + 1).get(0));
+        List<Entry> evictable = inTail(tail.firstIndex(), Math.min(upTo, tail.lastIndex()) + 1);
+        long excessEntries = tailLength() - MAX_CACHED_ENTRIES;
+        int evicted = 0;
+        while (evicted < evictable.size() && (tailBytes > keptBytes || evicted < excessEntries)) {
+            tailBytes -= size(evictable.get(evicted++));
         }
-        tail.compact(index);
+        tail.compact(tail.firstIndex() - 1 + evicted);
     }
 
     private long tailLength() {
@@ -347,9 +345,7 @@ public final class StoredLog implements Storage {
         }
         terms.compact(upTo);
         if (upTo >= tail.firstIndex()) {
-            for (long each = tail.firstIndex(); each <= upTo; each++) {
-                tailBytes -= size(inTail(each, each + 1).get(0));
-            }
+            tailBytes -= size(inTail(tail.firstIndex(), upTo + 1));
             tail.compact(upTo);
             fitShare();
         }
@@ -525,9 +521,10 @@ public final class StoredLog implements Storage {
         return entries;
     }
 
+    /** Returns a view of the cached entries from {@code low} up to but excluding {@code high}. The range may be empty. */
     private List<Entry> inTail(long low, long high) {
         try {
-            return tail.entries(low, high, 0);
+            return low < high ? tail.entries(low, high, Long.MAX_VALUE) : List.of();
         } catch (CompactedException | UnavailableException absent) {
             throw Check.fail("entry %d is not in memory, where entries begin at %d", low, tail.firstIndex());
         }
