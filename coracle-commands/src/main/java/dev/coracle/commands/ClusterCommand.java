@@ -323,7 +323,7 @@ public final class ClusterCommand implements Runnable {
     @Command(
             name = "recover",
             description = {
-                "Begins a new cluster with what one member has, when a majority of its cluster is lost for good.",
+                "Starts a new cluster from one member's data, after a majority of its cluster is permanently lost.",
                 "",
                 "No member may run. Compare the survivors first: each prints its last entry here, and nothing is changed"
                         + " before the question is answered. Copy the directory before: it may be the only one with what"
@@ -368,7 +368,7 @@ public final class ClusterCommand implements Runnable {
                     what they have: set their directories aside, and let them join with empty ones.
                     """);
             ConfirmationPrompt.require(
-                    "This member leaves its cluster for good and begins another one.", directory, yes);
+                    "This member permanently leaves its cluster and starts a new one.", directory, yes);
             survivor.beginNewCluster(options.revisions());
             if (options.publishes()) {
                 survivor.releasePublishers();

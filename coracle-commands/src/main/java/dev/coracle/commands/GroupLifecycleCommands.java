@@ -55,7 +55,8 @@ final class GroupLifecycleCommands {
 
         @Override
         int run(HostClient hosts, PrintWriter out) {
-            ConfirmationPrompt.require("All data of this group is deleted for good.", "the group's name", group, yes);
+            ConfirmationPrompt.require(
+                    "All data of this group will be permanently deleted.", "the group's name", group, yes);
             DeletionReport report = ClusterConnectionOptions.await(hosts.deleteAndReport(group));
             if (!report.existed()) {
                 throw new CommandFailedException(GroupStatusFormatter.visible("there is no group \"" + group + "\""));

@@ -309,7 +309,7 @@ final class MembershipCommands {
     @Command(
             name = "remove",
             description = {
-                "Removes a member for good; it stops if it runs.",
+                "Permanently removes a member. A running member stops.",
                 "",
                 "Refused unless a majority of the other voters keeps up with the log.",
             })

@@ -65,7 +65,7 @@ final class RecoverGroupCommand extends GroupAdminCommands.Operation {
 
     private void recoverOne(HostClient hosts, String group, PrintWriter out) {
         GroupRecovery plan = plan(hosts, group, out);
-        ConfirmationPrompt.require("The other replicas are dropped for good.", "the group's name", group, yes);
+        ConfirmationPrompt.require("The other replicas will be permanently dropped.", "the group's name", group, yes);
         recover(hosts, plan, new LastSurvivingEventPrinter(out, false), out);
     }
 
@@ -81,7 +81,7 @@ final class RecoverGroupCommand extends GroupAdminCommands.Operation {
         List<GroupRecovery> plans = new ArrayList<>();
         leaderless.forEach(group -> attempt(group, out, () -> plans.add(plan(hosts, group, out))));
         ConfirmationPrompt.require(
-                "The other replicas of these groups are dropped for good.",
+                "The other replicas of these groups will be permanently dropped.",
                 "their number",
                 String.valueOf(plans.size()),
                 yes || plans.isEmpty());
@@ -142,7 +142,7 @@ final class RecoverGroupCommand extends GroupAdminCommands.Operation {
                     + "\". Recover it without this option, or remove them as lost");
         }
         ConfirmationPrompt.require(
-                "The group begins again with an empty state, and its stopped replicas are dropped for good.",
+                "The group will restart with an empty state, and its stopped replicas will be permanently dropped.",
                 "the group's name",
                 group,
                 yes);

@@ -202,7 +202,7 @@ public final class EntitiesCommand {
 
     @Command(
             name = "discard",
-            description = "Drops parked work for good. The sender of a message gets its refund, if it has one.",
+            description = "Permanently discards parked work. The sender of a message gets its refund, if it has one.",
             preprocessor = OptionsFromEnvironment.class)
     static final class Discard extends Change {
         @Override
