@@ -106,12 +106,7 @@ class PlacedHostsTest {
                 .doesNotContainPattern(
                         positive("coracle_(placement_\\w+|groups_(leaderless|behind|warning|at_risk)|peer_silent)"))
                 .doesNotContain("age_seconds +Inf")
-                .matches(text -> Pattern.compile("(?m)^coracle_groups_leading\\S+ (\\d)")
-                                .matcher(text)
-                                .results()
-                                .mapToInt(led -> Integer.parseInt(led.group(1)))
-                                .sum()
-                        == 4));
+                .matches(text -> leaders(text, "") == 4));
         minutes.exactly(healthy, Map.of());
         hours.exactly(healthy, Map.of());
         """
@@ -171,9 +166,12 @@ class PlacedHostsTest {
 
     private void stopOneGroup() {
         hosts.values().forEach(each -> each.host.replica("carts/0").ifPresent(Raft::close));
-        List<String> stopped = scrapes(all -> assertThat(
-                        positive("coracle_groups_stopped").matcher(all).results())
-                .hasSize(3));
+        List<String> stopped = scrapes(all -> {
+            assertThat(positive("coracle_groups_stopped").matcher(all).results())
+                    .hasSize(3);
+            // Hosts are sampled at different times, so a group can be counted twice while its leader changes.
+            assertThat(leaders(all, "cart")).isEqualTo(2);
+        });
         minutes.atLeast(stopped, "ReplicasStopped", "GroupsNotLed");
         awaitPage("A group does not serve", "\"carts/0\",\"severity\":\"critical\",\"condition\":\"Stopped\"");
     }
@@ -259,6 +257,15 @@ class PlacedHostsTest {
         Await.untilAsserted(() -> assertThat(page.get(StatusPage.DATA).join().body())
                 .contains(parts)
                 .doesNotContain("The leader is", " leads\""));
+    }
+
+    /** Sums the hosts' numbers of led groups over the series whose labels contain the given text. */
+    private static int leaders(String scrapes, String labelText) {
+        return Pattern.compile("(?m)^coracle_groups_leading\\S*" + labelText + "\\S* (\\d)")
+                .matcher(scrapes)
+                .results()
+                .mapToInt(led -> Integer.parseInt(led.group(1)))
+                .sum();
     }
 
     private static Pattern positive(String metric) {
