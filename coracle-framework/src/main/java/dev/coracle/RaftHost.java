@@ -84,9 +84,9 @@ public final class RaftHost implements AutoCloseable {
      */
     @SuppressWarnings("unchecked") // The cast is safe, because slot() checks the group's type.
     public <C, R extends @Nullable Object> RaftClient<C, R> client(String name, GroupType<C, R, ?> type) {
-        ReplicaLifecycleManager slot = slot(name, type);
-        return (RaftClient<C, R>) slot.clients().client(() -> {
-            GroupClientDependencies client = host.replicas().newClient(slot, type.settings());
+        ReplicaLifecycleManager lifecycle = slot(name, type);
+        return (RaftClient<C, R>) lifecycle.clients().client(() -> {
+            GroupClientDependencies client = host.replicas().newClient(lifecycle, type.settings());
             return new RaftClient<>(
                     type.settings().withAddsNoEffectsOf(declarations.typeOf(name, type.settings())),
                     client.requests(),
@@ -116,13 +116,13 @@ public final class RaftHost implements AutoCloseable {
             // whether a shard has been deleted. In the opposite order, a shard that is deleted and re-created between
             // the two steps would leave the cache with the old client but the new manager, so the deletion would go
             // unnoticed.
-            List<ReplicaLifecycleManager> slots = GroupNames.ofSet(name, declared.shards()).stream()
+            List<ReplicaLifecycleManager> lifecycles = GroupNames.ofSet(name, declared.shards()).stream()
                     .map(this::slot)
                     .toList();
             known = new CachedShardClients(
                     type,
                     new Shards<>(name, declared.shards(), group -> client(group, type)),
-                    () -> slots.stream().anyMatch(ReplicaLifecycleManager::isDeleted));
+                    () -> lifecycles.stream().anyMatch(ReplicaLifecycleManager::isDeleted));
             shards.put(name, known);
         }
         return (Shards<C, R>) known.shards();
@@ -157,10 +157,10 @@ public final class RaftHost implements AutoCloseable {
      */
     public <C, R extends @Nullable Object, S extends StateMachine<C, R>> Optional<Raft<C, R, S>> pendingReplica(
             String name, GroupType<C, R, S> type) {
-        ReplicaLifecycleManager slot = slot(name, type);
-        return host.awaitsOtherHosts(slot)
+        ReplicaLifecycleManager lifecycle = slot(name, type);
+        return host.awaitsOtherHosts(lifecycle)
                 ? Optional.of(new Raft<>(new UncreatedReplicaPlaceholder<C, R, S>(
-                        slot.whenRunning(), () -> slot.status().whyNotRunning(), host.root())))
+                        lifecycle.whenRunning(), () -> lifecycle.status().whyNotRunning(), host.root())))
                 : Optional.empty();
     }
 
@@ -265,8 +265,8 @@ public final class RaftHost implements AutoCloseable {
      * @throws IllegalArgumentException if the group is unknown to this host
      */
     public CompletableFuture<@Nullable Void> restart(String name) {
-        ReplicaLifecycleManager slot = slot(name);
-        return requests().withoutResult(reply -> host.restart(slot, reply));
+        ReplicaLifecycleManager lifecycle = slot(name);
+        return requests().withoutResult(reply -> host.restart(lifecycle, reply));
     }
 
     /**
@@ -311,8 +311,8 @@ public final class RaftHost implements AutoCloseable {
     public Optional<GroupStatus> status(String name) {
         return Optional.ofNullable(host.replicas().slot(name))
                 .filter(ReplicaLifecycleManager::concernsHost)
-                .flatMap(slot -> host.status(
-                                List.of(slot), groups -> groups.stream().findFirst())
+                .flatMap(lifecycle -> host.status(
+                                List.of(lifecycle), groups -> groups.stream().findFirst())
                         .join());
     }
 
@@ -372,10 +372,10 @@ public final class RaftHost implements AutoCloseable {
      */
     public Map<String, Raft<?, ?, ?>> replicas() {
         Map<String, Raft<?, ?, ?>> running = new TreeMap<>();
-        for (ReplicaLifecycleManager slot : host.replicas().own()) {
-            RaftMemberComponents<?, ?, ?> engine = slot.running();
+        for (ReplicaLifecycleManager lifecycle : host.replicas().own()) {
+            RaftMemberComponents<?, ?, ?> engine = lifecycle.running();
             if (engine != null) {
-                running.put(slot.name(), new Raft<>(engine, true));
+                running.put(lifecycle.name(), new Raft<>(engine, true));
             }
         }
         return running;
@@ -490,20 +490,20 @@ public final class RaftHost implements AutoCloseable {
         if (!host.root().node().hasStopped()
                 && host.replicas().slots().stream()
                         .map(ReplicaLifecycleManager::row)
-                        .anyMatch(row -> row != null
-                                && row.assignment() != null
-                                && selection.wanted().test(row.name()))) {
+                        .anyMatch(group -> group != null
+                                && group.assignment() != null
+                                && selection.wanted().test(group.name()))) {
             backupByClient(selection, out);
             return;
         }
         GroupCatalogueState catalogue = readCatalogue();
         HostBackupHeader head = selection.headOf(catalogue);
-        List<GroupMetadata> rows =
+        List<GroupMetadata> groups =
                 head.groups().stream().map(catalogue::require).toList();
-        boolean placed = rows.stream().anyMatch(row -> row.assignment() != null);
+        boolean placed = groups.stream().anyMatch(group -> group.assignment() != null);
         boolean connected = host.replicas().hasEffects() && !selection.isSingle();
-        if (!placed && (!connected || rows.size() == 1)) {
-            rows.forEach(this::requireNotStopped);
+        if (!placed && (!connected || groups.size() == 1)) {
+            groups.forEach(this::requireNotStopped);
         }
         if (placed || host.replicas().areChanging()) {
             backupByClient(selection, out);
@@ -526,10 +526,10 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    private void requireNotStopped(GroupMetadata row) {
-        ReplicaLifecycleManager slot = host.replicas().slot(row.name(), row.id());
-        if (slot != null && slot.status().hasFailed()) {
-            throw notRunning(row.name());
+    private void requireNotStopped(GroupMetadata group) {
+        ReplicaLifecycleManager lifecycle = host.replicas().slot(group.name(), group.id());
+        if (lifecycle != null && lifecycle.status().hasFailed()) {
+            throw notRunning(group.name());
         }
     }
 
@@ -547,8 +547,8 @@ public final class RaftHost implements AutoCloseable {
     }
 
     private void backupGroup(String name, long id, OutputStream out) throws IOException, StorageException {
-        ReplicaLifecycleManager slot = host.replicas().slot(name, id);
-        RaftMemberComponents<?, ?, ?> engine = slot == null ? null : slot.running();
+        ReplicaLifecycleManager lifecycle = host.replicas().slot(name, id);
+        RaftMemberComponents<?, ?, ?> engine = lifecycle == null ? null : lifecycle.running();
         if (engine == null) {
             throw notRunning(name);
         }
@@ -655,19 +655,19 @@ public final class RaftHost implements AutoCloseable {
     }
 
     private ReplicaLifecycleManager slot(String name) {
-        ReplicaLifecycleManager slot = host.replicas().slot(name);
-        if (slot == null) {
+        ReplicaLifecycleManager lifecycle = host.replicas().slot(name);
+        if (lifecycle == null) {
             throw new IllegalArgumentException(
                     "group: \"" + name + "\" is not known; this host declares " + declarations
                             + (declarations.types().isEmpty() ? "" : ". Call create first, also if another host has"));
         }
-        return slot;
+        return lifecycle;
     }
 
     private ReplicaLifecycleManager slot(String name, GroupType<?, ?, ?> type) {
-        ReplicaLifecycleManager slot = slot(name);
-        requireType(name, slot.type(), type);
-        return slot;
+        ReplicaLifecycleManager lifecycle = slot(name);
+        requireType(name, lifecycle.type(), type);
+        return lifecycle;
     }
 
     private static void requireType(String name, String actual, GroupType<?, ?, ?> given) {

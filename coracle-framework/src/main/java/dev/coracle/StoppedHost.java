@@ -321,9 +321,9 @@ public final class StoppedHost implements AutoCloseable {
                 .stored
                 .catalogue();
         Map<String, StoppedHost> sources = new TreeMap<>();
-        for (GroupMetadata row : catalogue.groups().values()) {
-            if (wanted.test(row.name())) {
-                sources.put(row.name(), bestOf(hosts, row));
+        for (GroupMetadata metadata : catalogue.groups().values()) {
+            if (wanted.test(metadata.name())) {
+                sources.put(metadata.name(), bestOf(hosts, metadata));
             }
         }
         HostBackupHeader.of(catalogue, sources.keySet())
@@ -407,16 +407,16 @@ public final class StoppedHost implements AutoCloseable {
     private void write(String group, ReadOnlyGroupLog log, InputStream data, long dataBytes, OutputStream out)
             throws IOException, StorageException {
         ClusterIdentityFile file = stored.file();
-        GroupMetadata row = stored.row(group);
+        GroupMetadata metadata = stored.row(group);
         GroupMemberIdentity identity = new GroupMemberIdentity(
                 file.dialect(),
-                row.clusterId(),
+                metadata.clusterId(),
                 file.clusterName(),
-                row.traits().kind(),
+                metadata.traits().kind(),
                 stored.replica(group).memberId(),
                 file.incarnation());
-        CompatibilityVersion required =
-                stored.required().max(CompatibilityVersion.ofHosts(row.traits().onDisk()));
+        CompatibilityVersion required = stored.required()
+                .max(CompatibilityVersion.ofHosts(metadata.traits().onDisk()));
         Entry last = new Entry(
                 log.lastTerm(),
                 log.lastIndex() + 1,

@@ -19,8 +19,8 @@ import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.MembershipLogReplayer;
 import dev.coracle.internal.directory.VerifiedLogRangeFile;
+import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.effects.state.LastEventIdFinder;
-import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.state.ConfChangeContextCodec;
 import dev.coracle.internal.state.CoracleLogFormat;
@@ -462,7 +462,7 @@ public final class StoppedMember implements AutoCloseable {
                     term,
                     last.index() + 1,
                     EntryType.NORMAL,
-                    new OutboxAndTimerLogEntry.Release(current.clusterId()).encode())));
+                    new EffectLogEntry.Release(current.clusterId()).encode())));
         }
     }
 

@@ -46,7 +46,7 @@ class HostRepliesTest {
         assertThat(GroupLocations.readRequest(new ByteReader(HEX.parseHex(REQUEST))))
                 .isEqualTo(names);
 
-        GroupMetadata row = new GroupMetadata(
+        GroupMetadata group = new GroupMetadata(
                 5,
                 "c/1",
                 new ImmutableGroupProperties("t", "store", true),
@@ -54,7 +54,7 @@ class HostRepliesTest {
                 List.of(2L),
                 0,
                 List.of(new ReplicaMetadata(2, 9, false)));
-        GroupLocations locations = new GroupLocations(List.of(new GroupLocations.Location(row, 2, 4)), true);
+        GroupLocations locations = new GroupLocations(List.of(new GroupLocations.Location(group, 2, 4)), true);
         assertThat(HEX.formatHex(locations.encode())).isEqualTo(LOCATIONS);
         assertThat(GroupLocations.decode(HEX.parseHex(LOCATIONS + "ff"))).isEqualTo(locations);
     }

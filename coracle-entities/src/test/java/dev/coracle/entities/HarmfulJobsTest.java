@@ -67,9 +67,9 @@ class HarmfulJobsTest {
     private final List<Batch> applied = new ArrayList<>();
 
     private static List<InMemoryShard> newShards() {
-        CrossShardPoisonJobTracker neighbours = new CrossShardPoisonJobTracker();
+        CrossShardPoisonJobTracker hostSuspects = new CrossShardPoisonJobTracker();
         return IntStream.range(0, 8)
-                .mapToObj(i -> ShardAccess.withSchemas(new InMemoryShard(TYPE, "accounts/" + i, neighbours), 9))
+                .mapToObj(i -> ShardAccess.withSchemas(new InMemoryShard(TYPE, "accounts/" + i, hostSuspects), 9))
                 .toList();
     }
 

@@ -196,7 +196,7 @@ final class SnapshotRoundTripCheck<C, R extends @Nullable Object, S extends Stat
         try {
             machine.apply(
                     codec.decode(commands.get(position)),
-                    machine instanceof ActiveStateMachine ? entry.withEffects(new NoOpSideEffects<C>(entry)) : entry);
+                    machine instanceof ActiveStateMachine ? entry.withEffects(new NoOpEffects<C>(entry)) : entry);
         } catch (CommandRefusedException e) {
             // A refused command is a normal outcome, so continue with the next one.
         }

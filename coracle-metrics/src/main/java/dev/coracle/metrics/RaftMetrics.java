@@ -62,7 +62,7 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
         this.groupMeters = registry -> {
             bindGroup(raft, registry);
             bindBackupAge(raft.dialect() == Dialect.NATIVE, raft::lastBackup, registry);
-            OutboxAndTimerMeters.bind(raft, registry, this.tags, registrations);
+            EffectMeters.bind(raft, registry, this.tags, registrations);
         };
     }
 
@@ -96,7 +96,7 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
             bindBackupAge(true, host::lastBackup, registry);
             new PlacementMeters(() -> leadsHosts(host), observer.placementOf(host), System::nanoTime)
                     .bindTo(registry, this.tags, registrations);
-            OutboxAndTimerMeters.bind(host, registry, this.tags, registrations);
+            EffectMeters.bind(host, registry, this.tags, registrations);
         };
         observer.observeHost();
     }

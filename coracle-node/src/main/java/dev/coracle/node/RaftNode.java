@@ -60,7 +60,7 @@ public final class RaftNode implements AutoCloseable {
     private final ConfChangeCodec codec;
     private final boolean supportsConfChangeV2;
     private final NodeLifecycle lifecycle;
-    private final NodeMemoryQuotas shares;
+    private final NodeMemoryQuotas quotas;
     private final RequestQueue requests;
     private final IncomingMessageQueue inbox;
     private final RaftEventLoop loop;
@@ -107,14 +107,14 @@ public final class RaftNode implements AutoCloseable {
         this.codec = codec;
         supportsConfChangeV2 = transport.takesNewerChanges();
         lifecycle = new NodeLifecycle(settings.id, settings.groupName);
-        shares = new NodeMemoryQuotas(settings, this::wakeLoop);
-        requests = new RequestQueue(settings.requestCapacity, settings.maxPendingBytes, shares.requests, lifecycle);
-        inbox = new IncomingMessageQueue(settings, shares.incoming, lifecycle);
+        quotas = new NodeMemoryQuotas(settings, this::wakeLoop);
+        requests = new RequestQueue(settings.requestCapacity, settings.maxPendingBytes, quotas.requests, lifecycle);
+        inbox = new IncomingMessageQueue(settings, quotas.incoming, lifecycle);
 
         var fetches = new SpscAtomicArrayQueue<LogReadTask>(StoredLog.FETCH_CAPACITY);
         var fetched = new SpscAtomicArrayQueue<LogReadTask>(StoredLog.FETCH_CAPACITY);
         entryReader = new EntryReader(settings, log, fetches, fetched, lifecycle, this::wakeLoop);
-        StoredLog stored = StartupLogRecovery.recover(settings, log, fetches, entryReader::wake, shares, lifecycle);
+        StoredLog stored = StartupLogRecovery.recover(settings, log, fetches, entryReader::wake, quotas, lifecycle);
         SnapshotCleanup cleanup = new SnapshotCleanup(settings);
         try {
             cleanup.recover(snapshots, settings.group, stored);
@@ -165,7 +165,7 @@ public final class RaftNode implements AutoCloseable {
                 channels,
                 applier.activity(),
                 cleanup,
-                shares,
+                quotas,
                 lifecycle);
         inbox.onWork(loop::wake, loop::help);
         housekeeping = new Housekeeping(log.housekeeping(), lifecycle);
@@ -498,7 +498,7 @@ public final class RaftNode implements AutoCloseable {
     @Override
     public void close() {
         lifecycle.stop();
-        shares.close();
+        quotas.close();
         loop.wake();
         snapshotWriter.wake();
     }

@@ -9,10 +9,10 @@ import dev.coracle.testkit.internal.base.FaultAndOperationFilter;
 import dev.coracle.testkit.internal.base.LogOutputSuppressor;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.run.AdminOperationsSimulation;
+import dev.coracle.testkit.internal.run.EffectSimulation;
 import dev.coracle.testkit.internal.run.KeyValueStoreSimulation;
 import dev.coracle.testkit.internal.run.LowCapacitySimulation;
 import dev.coracle.testkit.internal.run.MultiGroupSimulation;
-import dev.coracle.testkit.internal.run.OutboxAndTimerSimulation;
 import dev.coracle.testkit.internal.run.SeededSimulationRun;
 import dev.coracle.testkit.internal.run.StatefulSetSimulation;
 import dev.coracle.testkit.internal.run.WorkloadSimulation;
@@ -155,7 +155,7 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
      */
     public static Simulation<?, ?, ?> ofEffects() {
         return new Simulation<>(
-                OutboxAndTimerSimulation::new, EnumSet.allOf(Fault.class), 0, FaultAndOperationFilter.ALL, null);
+                EffectSimulation::new, EnumSet.allOf(Fault.class), 0, FaultAndOperationFilter.ALL, null);
     }
 
     /**
@@ -170,7 +170,7 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     public static Simulation<?, ?, ?> ofPlacement() {
         return new Simulation<>(
                 (seed, options) -> seed % 4 == 3
-                        ? new OutboxAndTimerSimulation(seed, options, true)
+                        ? new EffectSimulation(seed, options, true)
                         : seed % 8 == 0 && options.hosts() == 0
                                 ? new LowCapacitySimulation(seed, options)
                                 : new MultiGroupSimulation<>(

@@ -41,7 +41,7 @@ import java.util.stream.Stream;
 public final class EntityBank implements ApplicationUnderTest {
     /** Creates replicas, on the heap or on disk. */
     public interface Machines {
-        ShardStateMachine create(EntityType<?> type, String group, CrossShardPoisonJobTracker neighbours);
+        ShardStateMachine create(EntityType<?> type, String group, CrossShardPoisonJobTracker hostSuspects);
     }
 
     private record Handles(Entities<Account> accounts, EntityAdmin admin) {}
@@ -114,10 +114,10 @@ public final class EntityBank implements ApplicationUnderTest {
                 .handler(Account.CHARGE, provider::handle)
                 .handler(Account.NOTIFY, provider::handle);
         for (EntityType<Account> type : List.of(Account.TYPE.keepKeys(keyTime), Account.CARDS.keepKeys(keyTime))) {
-            CrossShardPoisonJobTracker neighbours = new CrossShardPoisonJobTracker();
+            CrossShardPoisonJobTracker hostSuspects = new CrossShardPoisonJobTracker();
             var groups = ShardGroupTypeFactory.of(
                             type,
-                            group -> new Witness(shards.create(type, group, neighbours), audit, rules, provider)
+                            group -> new Witness(shards.create(type, group, hostSuspects), audit, rules, provider)
                                     .machine())
                     .snapshotEntries(snapshotEntries)
                     .catchUpEntries(10);

@@ -25,7 +25,7 @@ public class EntityBugsTest {
                     "an outdated batch is accepted",
                     Promise.LINEARIZABLE,
                     "shard/ShardState",
-                    "batch.basis() < head.basis()",
+                    "batch.basis() < metadata.basis()",
                     "false"),
             bug(
                     "a descending range misses the changes of its command",
@@ -61,14 +61,14 @@ public class EntityBugsTest {
                     "a leader writes a row outside the log",
                     Promise.EQUAL_ROWS,
                     "leader/ShardBatchBuilder",
-                    "positions.proposedBasis = head.basis();",
+                    "cursors.proposedBasis = metadata.basis();",
                     "((dev.coracle.entities.internal.rows.RowStore) applied).write(List.of(new Batch.Write(new byte[] {'k'}, new byte[1])));"),
             bug("a cancelled timer runs", Promise.TIMERS, "rule/CommandChangeBuffer", "batch.timers.remove(row)", "{}"),
             bug(
                     "a message overtakes a parked one",
                     Promise.MESSAGES,
                     "leader/TimerAndMessageRunner",
-                    "batch.lines.exists(job.key())",
+                    "batch.blockedMessages.exists(job.key())",
                     "false"),
             bug(
                     "a refund is sent twice",
@@ -122,8 +122,8 @@ public class EntityBugsTest {
                     "a replica keeps its rows on the heap too",
                     Promise.BOUNDED_HEAP,
                     "shard/ShardState",
-                    "head = next;",
-                    "head = next; kept.addAll(writes); } private final List<Object> kept = new ArrayList<>(); {"),
+                    "metadata = next;",
+                    "metadata = next; kept.addAll(writes); } private final List<Object> kept = new ArrayList<>(); {"),
             bug(
                     "a command that throws starts its task",
                     Promise.TASK_COMMIT,

@@ -195,8 +195,8 @@ final class Witness implements InvocationHandler {
     }
 
     private long index() {
-        ShardMetadata head = shard.state().head();
-        return Math.max(head.basis(), head.receivedIndex());
+        ShardMetadata metadata = shard.state().head();
+        return Math.max(metadata.basis(), metadata.receivedIndex());
     }
 
     private long digest() {

@@ -52,7 +52,7 @@ public record BackupGroupFilter(
      */
     boolean isUnchanged(GroupCatalogueState before, GroupCatalogueState after) {
         long stillThere = after.groups().values().stream()
-                .filter(row -> row.id() >= before.nextGroup())
+                .filter(group -> group.id() >= before.nextGroup())
                 .count();
         return clustersIn(before).equals(clustersIn(after))
                 && (named != null || stillThere == after.nextGroup() - before.nextGroup());
@@ -60,7 +60,7 @@ public record BackupGroupFilter(
 
     private Map<String, Long> clustersIn(GroupCatalogueState catalogue) {
         return catalogue.groups().values().stream()
-                .filter(row -> wanted.test(row.name()))
+                .filter(group -> wanted.test(group.name()))
                 .collect(Collectors.toMap(GroupMetadata::name, GroupMetadata::clusterId));
     }
 }

@@ -2,7 +2,7 @@ package dev.coracle.internal.backup;
 
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.effects.state.ChecksumVerificationProgressFile;
-import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
+import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
@@ -25,7 +25,7 @@ public final class ChecksummedLogRangeFinder {
         byte[] data = entry.data();
         if (entry.type() == EntryType.NORMAL && data != null && data.length > 0 && data[0] == EntryEnvelope.EFFECTS) {
             try {
-                if (OutboxAndTimerLogEntry.decode(data) instanceof OutboxAndTimerLogEntry.Digest digest) {
+                if (EffectLogEntry.decode(data) instanceof EffectLogEntry.Digest digest) {
                     last = Math.max(last, digest.last());
                 }
             } catch (MalformedException e) {

@@ -5,8 +5,8 @@ import dev.coracle.codec.EtcdCodec;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.effects.state.OutboxAndTimerState;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.LogRetentionHolds;
 import dev.coracle.node.Failure;
@@ -93,7 +93,7 @@ public final class ConsistentBackupSender implements AutoCloseable {
 
     private final BiFunction<String, Long, @Nullable ConsistentBackupSource> sources;
     private final GroupCatalogueChangeDelayer changes;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
     private final World.Worker worker;
     private final Map<Long, Cut> cuts = new ConcurrentSkipListMap<>();
     private final AtomicLong numbers = new AtomicLong();
@@ -116,7 +116,7 @@ public final class ConsistentBackupSender implements AutoCloseable {
     public ConsistentBackupSender(
             BiFunction<String, Long, @Nullable ConsistentBackupSource> sources,
             GroupCatalogueChangeDelayer changes,
-            MemberClockAndTimeouts timing,
+            MemberTiming timing,
             World.Worker worker) {
         this.sources = sources;
         this.changes = changes;
@@ -295,7 +295,7 @@ public final class ConsistentBackupSender implements AutoCloseable {
     }
 
     private void mark(Part part, long mark, Reply<byte[]> reply) {
-        OutboxAndTimerState effects = part.source.effects();
+        EffectState effects = part.source.effects();
         Reply<Long> applied = ReplyCallbackFactory.onDone(
                 reply,
                 index -> worker.execute(() -> {

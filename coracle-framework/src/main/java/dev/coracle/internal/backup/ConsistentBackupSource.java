@@ -5,7 +5,7 @@ import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.effects.leader.MessageRecipientIdRecorder;
 import dev.coracle.internal.effects.leader.OutboxAdminRequestHandler;
 import dev.coracle.internal.effects.leader.OutboxAdminTask;
-import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RetryingRequest;
@@ -29,7 +29,7 @@ import java.util.function.Supplier;
 public record ConsistentBackupSource(
         BackupSource snapshots,
         LogRetentionHolds holds,
-        OutboxAndTimerState effects,
+        EffectState effects,
         OutboxAdminRequestHandler control,
         LeaderRequestRouter route,
         DeferredRaftNodeReference node,

@@ -178,9 +178,9 @@ public final class ConsistentBackupWriter {
      * Takes a snapshot of each of the given groups. If a group is not running, waits briefly and returns false, and the
      * caller must try again.
      */
-    private boolean maybeOpen(List<GroupMetadata> rows) throws IOException {
-        for (int from = 0; from < rows.size(); from += SNAPSHOTS_AT_ONCE) {
-            if (!parts.maybeOpen(rows.subList(from, Math.min(rows.size(), from + SNAPSHOTS_AT_ONCE)))) {
+    private boolean maybeOpen(List<GroupMetadata> groups) throws IOException {
+        for (int from = 0; from < groups.size(); from += SNAPSHOTS_AT_ONCE) {
+            if (!parts.maybeOpen(groups.subList(from, Math.min(groups.size(), from + SNAPSHOTS_AT_ONCE)))) {
                 // Some snapshots could not be taken. If the cause is a catalogue change, such as a deleted group,
                 // continue with the remaining groups. Starting over after each deletion could keep a backup of many
                 // groups from ever finishing.
@@ -188,8 +188,10 @@ public final class ConsistentBackupWriter {
             }
             renewHold();
         }
-        GroupMetadata absent =
-                rows.stream().filter(row -> !parts.has(row.name())).findFirst().orElse(null);
+        GroupMetadata absent = groups.stream()
+                .filter(group -> !parts.has(group.name()))
+                .findFirst()
+                .orElse(null);
         if (absent == null || hosts.older() != null) {
             return true;
         }

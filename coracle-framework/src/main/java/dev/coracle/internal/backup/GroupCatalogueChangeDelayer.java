@@ -1,7 +1,7 @@
 package dev.coracle.internal.backup;
 
 import dev.coracle.World;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +22,7 @@ public final class GroupCatalogueChangeDelayer {
 
     private static final int MAX_WAITING = 1024;
 
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
     private final World.Worker worker;
 
     /**
@@ -34,7 +34,7 @@ public final class GroupCatalogueChangeDelayer {
     /** The delayed changes. Accessed only by the worker thread. */
     private final List<Runnable> waiting = new ArrayList<>();
 
-    public GroupCatalogueChangeDelayer(MemberClockAndTimeouts timing, World.Worker worker) {
+    public GroupCatalogueChangeDelayer(MemberTiming timing, World.Worker worker) {
         this.timing = timing;
         this.worker = worker;
     }

@@ -58,21 +58,21 @@ public record HostBackupHeader(List<GroupDeclaration> declarations, List<String>
                         + "\"; the name of a shard ends with its number, as in carts/0");
             }
         }
-        List<GroupMetadata> rows = catalogue.groups().values().stream()
-                .filter(row -> wanted.contains(row.name()))
+        List<GroupMetadata> groups = catalogue.groups().values().stream()
+                .filter(group -> wanted.contains(group.name()))
                 .sorted(Comparator.comparingLong(GroupMetadata::id))
                 .toList();
         return new HostBackupHeader(
-                rows.stream()
-                        .map(row -> declarationOf(row, catalogue))
+                groups.stream()
+                        .map(group -> declarationOf(group, catalogue))
                         .distinct()
                         .toList(),
-                rows.stream().map(GroupMetadata::name).toList());
+                groups.stream().map(GroupMetadata::name).toList());
     }
 
-    private static GroupDeclaration declarationOf(GroupMetadata row, GroupCatalogueState catalogue) {
-        String name = row.name().split("/", -1)[0];
-        return new GroupDeclaration(name, catalogue.shards().getOrDefault(name, 0), row.traits(), 0);
+    private static GroupDeclaration declarationOf(GroupMetadata group, GroupCatalogueState catalogue) {
+        String name = group.name().split("/", -1)[0];
+        return new GroupDeclaration(name, catalogue.shards().getOrDefault(name, 0), group.traits(), 0);
     }
 
     /** Writes this header followed by each group's backup, and leaves the stream open. */

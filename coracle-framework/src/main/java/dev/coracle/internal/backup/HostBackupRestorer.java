@@ -150,19 +150,20 @@ public final class HostBackupRestorer {
                 Writer writer = new Writer(world, path, files, root.housekeeping(), id, revisions);
                 GroupBackupFormat.Reader reader = first;
                 for (Map.Entry<String, InputStream> next : streams.entrySet()) {
-                    GroupMetadata row = Objects.requireNonNull(catalogue.state().group(next.getKey()));
+                    GroupMetadata group =
+                            Objects.requireNonNull(catalogue.state().group(next.getKey()));
                     try {
-                        Options wanted = Objects.requireNonNull(options.get(row.name()));
+                        Options wanted = Objects.requireNonNull(options.get(group.name()));
                         RestoredLogSummary restored = writer.restore(
-                                row,
+                                group,
                                 reader == null ? new GroupBackupFormat.Reader(next.getValue()) : reader,
                                 wanted.publishes());
-                        reports.add(() -> restored.lastEventOf(row.name(), streams.keySet())
+                        reports.add(() -> restored.lastEventOf(group.name(), streams.keySet())
                                 .ifPresent(wanted.lastEvents()));
                         CompatibilityVersion needed = restored.required();
                         required = required.max(new CompatibilityVersion(needed.level(), false, needed.application()));
                     } catch (IOException e) {
-                        throw new IOException("group \"" + row.name() + "\" cannot be restored: " + e, e);
+                        throw new IOException("group \"" + group.name() + "\" cannot be restored: " + e, e);
                     }
                     reader = null;
                 }
@@ -256,10 +257,10 @@ public final class HostBackupRestorer {
     private record Writer(
             World world, Path path, HostStorage files, Agent housekeeping, long id, StoreRevisions revisions) {
         /** Writes the snapshot and log of one group's replica, using the data in the group's backup. */
-        RestoredLogSummary restore(GroupMetadata row, GroupBackupFormat.Reader reader, boolean publishes)
+        RestoredLogSummary restore(GroupMetadata metadata, GroupBackupFormat.Reader reader, boolean publishes)
                 throws IOException, StartException, StorageException {
-            long key = row.replicas().get(0).key();
-            ImmutableGroupProperties traits = row.traits();
+            long key = metadata.replicas().get(0).key();
+            ImmutableGroupProperties traits = metadata.traits();
             LogStore log = files.openLog(key);
             SnapshotStore snapshots = CheckpointSnapshotStore.forStreams(
                     new CheckpointDirectories(world.disk(), files.snapshotFiles(key)));
@@ -271,15 +272,15 @@ public final class HostBackupRestorer {
                     new RestoredGroupLogWriter(id, small == null ? entries : small.beforeEntries(entries));
             RestoredLogSummary.Snapshots store = RestoredLogSummary.Snapshots.of(snapshots, log);
             RestoredLogSummary restored =
-                    group.fill(reader, row.name(), traits, small == null ? store : small.beforeSnapshot(store));
+                    group.fill(reader, metadata.name(), traits, small == null ? store : small.beforeSnapshot(store));
             VerifiedLogRangeFile.ofReplica(world.disk(), files.directoryOf(key)).replace(agreed.range());
             EntryId last = found(
                     log, restored.last(), reader.head(), Bytes.EMPTY, CompatibilityVersion.ofHosts(traits.onDisk()));
             if (small != null) {
 
-                commit(log, small.entryAfter(last, row.clusterId(), world.timeMillis()));
+                commit(log, small.entryAfter(last, metadata.clusterId(), world.timeMillis()));
             } else if (publishes) {
-                group.release(restored, last, row.clusterId());
+                group.release(restored, last, metadata.clusterId());
             }
             return restored;
         }

@@ -37,19 +37,19 @@ final class PerGroupBackupTracker implements AutoCloseable {
 
     /** Identifies the replica that supplies a group's data for the backup. */
     private record Source(String group, long clusterId, long memberId) {
-        static Source of(GroupMetadata row, long host) {
+        static Source of(GroupMetadata group, long host) {
             return new Source(
-                    row.name(),
-                    row.clusterId(),
-                    Objects.requireNonNull(row.replicaOn(host)).memberId());
+                    group.name(),
+                    group.clusterId(),
+                    Objects.requireNonNull(group.replicaOn(host)).memberId());
         }
 
         @Nullable
         ReplicaMetadata in(GroupCatalogueState catalogue) {
-            GroupMetadata row = catalogue.group(group);
-            ReplicaMetadata replica = row == null || row.clusterId() != clusterId
+            GroupMetadata metadata = catalogue.group(group);
+            ReplicaMetadata replica = metadata == null || metadata.clusterId() != clusterId
                     ? null
-                    : row.replicaOn(ReplicaMetadata.hostOf(memberId));
+                    : metadata.replicaOn(ReplicaMetadata.hostOf(memberId));
             return replica != null && replica.memberId() == memberId ? replica : null;
         }
     }
@@ -113,11 +113,12 @@ final class PerGroupBackupTracker implements AutoCloseable {
      * not run a group, the next host is tried. After a failure no other host is tried, because taking the snapshot may
      * have crashed the replica and could crash the others too.
      */
-    boolean maybeOpen(List<GroupMetadata> rows) {
+    boolean maybeOpen(List<GroupMetadata> groups) {
         for (boolean leaving : List.of(false, true)) {
             for (long host : hosts.ids()) {
-                List<GroupMetadata> there = rows.stream()
-                        .filter(row -> !has(row.name()) && row.hosts(leaving).contains(host))
+                List<GroupMetadata> there = groups.stream()
+                        .filter(group ->
+                                !has(group.name()) && group.hosts(leaving).contains(host))
                         .toList();
                 if (!there.isEmpty() && unexplained.isEmpty()) {
                     open(host, there);
@@ -127,25 +128,27 @@ final class PerGroupBackupTracker implements AutoCloseable {
         return unexplained.isEmpty();
     }
 
-    private void open(long host, List<GroupMetadata> rows) {
+    private void open(long host, List<GroupMetadata> groups) {
         used.add(host);
         renewAllBut(host);
         Map<GroupMetadata, CompletableFuture<byte[]>> replies = new LinkedHashMap<>();
-        rows.forEach(row -> replies.put(row, send(host, ConsistentBackupRequest.Step.OPEN, row.name(), row.id())));
-        replies.forEach((row, reply) -> {
-            Source source = Source.of(row, host);
+        groups.forEach(
+                group -> replies.put(group, send(host, ConsistentBackupRequest.Step.OPEN, group.name(), group.id())));
+        replies.forEach((group, reply) -> {
+            Source source = Source.of(group, host);
             try {
                 ByteReader in = new ByteReader(SnapshotDownloadStream.await(reply));
                 if (in.hasMore()) {
-                    Part part = new Part(row, host, in.bool("begun"), in.int64("mark"), BackupHeader.decode(in.rest()));
+                    Part part =
+                            new Part(group, host, in.bool("begun"), in.int64("mark"), BackupHeader.decode(in.rest()));
                     // Accept the snapshot only if it comes from the expected replica. The host may run a different
                     // replica, because its catalogue may be older or newer than this backup's.
                     if (part.head.id() == source.memberId) {
-                        parts.put(row.name(), part);
+                        parts.put(group.name(), part);
                     }
                 }
             } catch (IOException | MalformedException e) {
-                unexplained.put(source, failed(row.name(), e));
+                unexplained.put(source, failed(group.name(), e));
             }
         });
     }

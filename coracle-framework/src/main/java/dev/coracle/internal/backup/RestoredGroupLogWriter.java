@@ -5,7 +5,7 @@ import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.directory.MembershipLogReplayer;
-import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
+import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.state.EntryEnvelope;
@@ -109,10 +109,7 @@ public record RestoredGroupLogWriter(long id, GroupBackupFormat.EntrySink log) {
             throws IOException, StorageException {
         if (restored.required().covers(CompatibilityVersion.EFFECTS)) {
             log.accept(new Entry(
-                    last.term(),
-                    last.index() + 1,
-                    EntryType.NORMAL,
-                    new OutboxAndTimerLogEntry.Release(clusterId).encode()));
+                    last.term(), last.index() + 1, EntryType.NORMAL, new EffectLogEntry.Release(clusterId).encode()));
         }
     }
 

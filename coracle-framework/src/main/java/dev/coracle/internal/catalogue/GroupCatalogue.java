@@ -105,11 +105,11 @@ public final class GroupCatalogue implements StateMachine<GroupCatalogueCommand,
      * being removed never gets another replica.
      */
     private static boolean fits(Rearrange.Step step, GroupCatalogueState state) {
-        GroupMetadata row = step.expected();
-        return row.equals(state.group(row.name()))
+        GroupMetadata group = step.expected();
+        return group.equals(state.group(group.name()))
                 && step.layout().hosts().stream()
                         .allMatch(host ->
-                                row.replicaOn(host) != null || state.hosts().contains(host));
+                                group.replicaOn(host) != null || state.hosts().contains(host));
     }
 
     private String declare(GroupCatalogueCommand.Declare command, Map<String, DesiredGroupHosts> layouts) {
@@ -214,14 +214,15 @@ public final class GroupCatalogue implements StateMachine<GroupCatalogueCommand,
         Set<Long> keys = new HashSet<>();
         return areNew(command.declarations())
                 && command.foundings().stream()
-                        .allMatch(founding -> names.add(founding.group())
-                                && (added.contains(founding.group()) || state.group(founding.group()) != null)
-                                && founding.fits(state.group(founding.group()))
-                                && founding.additions() > 0
-                                && founding.seed().key() > 0
-                                && founding.seed().key() < state.nextKey()
-                                && keys.add(founding.seed().key())
-                                && (founding.seed().term() > 0 || state.hosts().contains(founding.host())))
+                        .allMatch(restorePlan -> names.add(restorePlan.group())
+                                && (added.contains(restorePlan.group()) || state.group(restorePlan.group()) != null)
+                                && restorePlan.fits(state.group(restorePlan.group()))
+                                && restorePlan.additions() > 0
+                                && restorePlan.seed().key() > 0
+                                && restorePlan.seed().key() < state.nextKey()
+                                && keys.add(restorePlan.seed().key())
+                                && (restorePlan.seed().term() > 0
+                                        || state.hosts().contains(restorePlan.host())))
                 && names.containsAll(added);
     }
 

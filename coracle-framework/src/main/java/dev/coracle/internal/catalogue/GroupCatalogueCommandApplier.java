@@ -56,9 +56,9 @@ final class GroupCatalogueCommandApplier {
             Map<String, DesiredGroupHosts> layouts,
             List<GroupMetadata> adopted) {
         Set<Long> clusterIds = new HashSet<>(Set.of(0L));
-        before.values().forEach(row -> clusterIds.add(row.clusterId()));
+        before.values().forEach(group -> clusterIds.add(group.clusterId()));
         missing.forEach(declared -> add(declared, seed, layouts, clusterIds, false));
-        adopted.forEach(row -> put(row.declared()));
+        adopted.forEach(group -> put(group.declared()));
         return state();
     }
 
@@ -121,12 +121,12 @@ final class GroupCatalogueCommandApplier {
         }
     }
 
-    GroupCatalogueState delete(String name, List<GroupMetadata> rows) {
-        deleted = rows;
+    GroupCatalogueState delete(String name, List<GroupMetadata> groups) {
+        deleted = groups;
         setShards(name, 0);
         deletions = deletions
-                .with(rows.stream().map(PendingGroupDeletion::of).toList())
-                .withDeclared(name, !rows.get(0).created());
+                .with(groups.stream().map(PendingGroupDeletion::of).toList())
+                .withDeclared(name, !groups.get(0).created());
         return state();
     }
 
@@ -159,26 +159,28 @@ final class GroupCatalogueCommandApplier {
                         nextGroup++, name, declared.traits(), 0, List.of(), 0, List.of(), null, created, null));
             }
         }
-        command.foundings().forEach(founding -> put(founded(Objects.requireNonNull(row(founding.group())), founding)));
+        command.foundings()
+                .forEach(restorePlan -> put(founded(Objects.requireNonNull(row(restorePlan.group())), restorePlan)));
         return state();
     }
 
-    private GroupMetadata founded(GroupMetadata old, GroupRestorePlan founding) {
-        int replicas = founding.replicas();
-        GroupMetadata row = new GroupMetadata(
+    private GroupMetadata founded(GroupMetadata old, GroupRestorePlan restorePlan) {
+        int replicas = restorePlan.replicas();
+        GroupMetadata group = new GroupMetadata(
                 old.id(),
                 old.name(),
                 old.traits(),
-                founding.clusterId(),
+                restorePlan.clusterId(),
                 List.of(),
-                founding.additions(),
-                List.of(new ReplicaMetadata(founding.memberId(), founding.seed().key(), false)),
+                restorePlan.additions(),
+                List.of(new ReplicaMetadata(
+                        restorePlan.memberId(), restorePlan.seed().key(), false)),
                 replicas == 0
                         ? null
-                        : new ReplicaAssignment(replicas, Math.min(replicas, hosts.size()), founding.host(), 0),
+                        : new ReplicaAssignment(replicas, Math.min(replicas, hosts.size()), restorePlan.host(), 0),
                 old.created(),
-                founding.seed());
-        return replicas == 0 ? placed(row, hosts, Set.of(), null) : row;
+                restorePlan.seed());
+        return replicas == 0 ? placed(group, hosts, Set.of(), null) : group;
     }
 
     GroupCatalogueState follow(List<Long> voters) {
@@ -188,8 +190,8 @@ final class GroupCatalogueCommandApplier {
 
     GroupCatalogueState forget(Set<Long> keys) {
         before.values().stream()
-                .filter(row -> row.assignment() == null)
-                .forEach(row -> put(placed(row, hosts, keys, null)));
+                .filter(group -> group.assignment() == null)
+                .forEach(group -> put(placed(group, hosts, keys, null)));
         return state();
     }
 
@@ -202,19 +204,20 @@ final class GroupCatalogueCommandApplier {
     }
 
     GroupCatalogueState settle(List<Settle.Report> reports) {
-        reports.forEach(report -> Optional.ofNullable(row(report.group())).ifPresent(row -> put(settled(row, report))));
+        reports.forEach(
+                report -> Optional.ofNullable(row(report.group())).ifPresent(group -> put(settled(group, report))));
         return state();
     }
 
-    private static GroupMetadata settled(GroupMetadata row, Settle.Report report) {
-        ReplicaAssignment assignment = row.assignment();
+    private static GroupMetadata settled(GroupMetadata group, Settle.Report report) {
+        ReplicaAssignment assignment = group.assignment();
         if (assignment == null) {
-            return row;
+            return group;
         }
-        ReplicaMetadata target = row.replicaOn(assignment.target());
-        return row.with(
-                row.additions(),
-                row.replicas().stream()
+        ReplicaMetadata target = group.replicaOn(assignment.target());
+        return group.with(
+                group.additions(),
+                group.replicas().stream()
                         .filter(replica -> !report.removed() || replica.key() != report.key())
                         .toList(),
                 target != null && target.key() == report.key() ? assignment.withoutTarget() : assignment);
@@ -231,34 +234,34 @@ final class GroupCatalogueCommandApplier {
      * omitted.
      */
     private GroupMetadata placed(
-            GroupMetadata row, List<Long> wanted, Set<Long> forgottenKeys, @Nullable ReplicaAssignment assignment) {
+            GroupMetadata group, List<Long> wanted, Set<Long> forgottenKeys, @Nullable ReplicaAssignment assignment) {
         List<ReplicaMetadata> replicas = new ArrayList<>();
         List<Long> emptyHosts = new ArrayList<>(wanted);
-        for (ReplicaMetadata replica : row.replicas()) {
+        for (ReplicaMetadata replica : group.replicas()) {
             if (!forgottenKeys.contains(replica.key())) {
                 boolean stays = emptyHosts.remove(Long.valueOf(replica.host()));
                 replicas.add(new ReplicaMetadata(replica.memberId(), replica.key(), !stays));
             }
         }
-        int additions = row.additions();
+        int additions = group.additions();
         for (long host : emptyHosts) {
             additions++;
             replicas.add(new ReplicaMetadata((long) additions << Integer.SIZE | host, nextKey++, false));
         }
         replicas.sort(Comparator.comparingLong(ReplicaMetadata::host));
-        return row.with(additions, replicas, assignment);
+        return group.with(additions, replicas, assignment);
     }
 
     private @Nullable GroupMetadata row(String name) {
         return changed.getOrDefault(name, before.get(name));
     }
 
-    private void put(GroupMetadata row) {
+    private void put(GroupMetadata group) {
         Check.that(
-                row.id() < nextGroup && row.replicas().stream().allMatch(replica -> replica.key() < nextKey),
+                group.id() < nextGroup && group.replicas().stream().allMatch(replica -> replica.key() < nextKey),
                 "group %d has an id or a key that was not given out",
-                row.id());
-        changed.put(row.name(), row);
+                group.id());
+        changed.put(group.name(), group);
     }
 
     private GroupCatalogueState state() {

@@ -80,12 +80,12 @@ public record GroupCatalogueState(
                 new DeletedGroupRecords(DeletedGroupRecords.NONE.pending(), new TreeSet<>(names)));
     }
 
-    private static void requireDistinctNumbers(Collection<GroupMetadata> rows, long nextGroup, long nextKey) {
+    private static void requireDistinctNumbers(Collection<GroupMetadata> groups, long nextGroup, long nextKey) {
         Set<Long> ids = new HashSet<>();
         Set<Long> keys = new HashSet<>();
-        for (GroupMetadata row : rows) {
-            requireNew("id", row.id(), nextGroup, ids);
-            row.replicas().forEach(replica -> requireNew("key", replica.key(), nextKey, keys));
+        for (GroupMetadata group : groups) {
+            requireNew("id", group.id(), nextGroup, ids);
+            group.replicas().forEach(replica -> requireNew("key", replica.key(), nextKey, keys));
         }
     }
 
@@ -115,7 +115,7 @@ public record GroupCatalogueState(
     /** Returns the groups that have a replica on a host, including replicas that are leaving, sorted by name. */
     public List<GroupMetadata> groupsOn(long host) {
         return groups.values().stream()
-                .filter(row -> row.replicaOn(host) != null)
+                .filter(group -> group.replicaOn(host) != null)
                 .toList();
     }
 
@@ -129,10 +129,11 @@ public record GroupCatalogueState(
      * {@link GroupMetadata#forClients}.
      */
     public GroupCatalogueState forClients() {
-        GroupMetadataMap rows = GroupMetadataMap.EMPTY.with(
+        GroupMetadataMap groupMetadata = GroupMetadataMap.EMPTY.with(
                 List.of(),
                 groups.values().stream().map(GroupMetadata::forClients).toList());
-        return new GroupCatalogueState(hosts, rows, shards, nextGroup, nextKey, false, DeletedGroupRecords.NONE);
+        return new GroupCatalogueState(
+                hosts, groupMetadata, shards, nextGroup, nextKey, false, DeletedGroupRecords.NONE);
     }
 
     /**
@@ -141,12 +142,12 @@ public record GroupCatalogueState(
      * @throws IllegalArgumentException if there is no such group
      */
     public GroupMetadata require(String name) {
-        GroupMetadata row = groups.get(name);
-        if (row == null) {
+        GroupMetadata group = groups.get(name);
+        if (group == null) {
             throw new IllegalArgumentException(
                     "there is no such group; the name of a shard ends with its number, as in carts/0");
         }
-        return row;
+        return group;
     }
 
     /**
@@ -168,9 +169,9 @@ public record GroupCatalogueState(
      * Returns a copy of this catalogue without the given groups. The copy is used to plan the groups that will replace
      * them.
      */
-    public GroupCatalogueState without(List<GroupMetadata> rows) {
+    public GroupCatalogueState without(List<GroupMetadata> groupMetadata) {
         return new GroupCatalogueState(
-                hosts, groups.with(rows, List.of()), shards, nextGroup, nextKey, paused, deletions);
+                hosts, groups.with(groupMetadata, List.of()), shards, nextGroup, nextKey, paused, deletions);
     }
 
     /** Returns the number of groups that have ever been deleted. */
@@ -227,14 +228,14 @@ public record GroupCatalogueState(
     }
 
     public byte[] encode() {
-        int version =
-                !deletions.isEmpty() || groups.values().stream().anyMatch(row -> row.created() || row.seed() != null)
-                        ? VERSION
-                        : paused || hasAssignments() ? WITH_ASSIGNMENTS : FIRST_VERSION;
+        int version = !deletions.isEmpty()
+                        || groups.values().stream().anyMatch(group -> group.created() || group.seed() != null)
+                ? VERSION
+                : paused || hasAssignments() ? WITH_ASSIGNMENTS : FIRST_VERSION;
         ByteWriter out =
                 new ByteWriter().int8(version).ids(hosts).int64(nextGroup).int64(nextKey);
         out.int32(groups.size());
-        groups.values().forEach(row -> row.write(out));
+        groups.values().forEach(group -> group.write(out));
         out.int32(shards.size());
         shards.forEach((set, count) -> out.text(set).int32(count));
         if (version >= WITH_ASSIGNMENTS) {
@@ -258,8 +259,8 @@ public record GroupCatalogueState(
         long nextKey = in.int64("nextKey");
         SortedMap<String, GroupMetadata> groups = new TreeMap<>();
         for (int i = in.count("groups", 1); i > 0; i--) {
-            GroupMetadata row = GroupMetadata.read(in);
-            ByteReader.require(groups.put(row.name(), row) == null, "groups", "a name occurs twice");
+            GroupMetadata group = GroupMetadata.read(in);
+            ByteReader.require(groups.put(group.name(), group) == null, "groups", "a name occurs twice");
         }
         SortedMap<String, Integer> shards = new TreeMap<>();
         for (int i = in.count("sets", 8); i > 0; i--) {

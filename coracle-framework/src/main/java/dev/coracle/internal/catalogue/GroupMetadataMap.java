@@ -28,15 +28,15 @@ public final class GroupMetadataMap extends AbstractMap<String, GroupMetadata> {
 
     private final List<Map<String, GroupMetadata>> buckets;
     private final int size;
-    private final ReplicaCountsByHost census;
+    private final ReplicaCountsByHost replicaCounts;
 
     /** The groups sorted by name. Computed at the first iteration, and null until then. */
     private volatile @Nullable Map<String, GroupMetadata> sorted;
 
-    private GroupMetadataMap(List<Map<String, GroupMetadata>> buckets, int size, ReplicaCountsByHost census) {
+    private GroupMetadataMap(List<Map<String, GroupMetadata>> buckets, int size, ReplicaCountsByHost replicaCounts) {
         this.buckets = buckets;
         this.size = size;
-        this.census = census;
+        this.replicaCounts = replicaCounts;
     }
 
     /**
@@ -46,17 +46,18 @@ public final class GroupMetadataMap extends AbstractMap<String, GroupMetadata> {
     GroupMetadataMap with(Collection<GroupMetadata> deleted, Collection<GroupMetadata> put) {
         List<Map<String, GroupMetadata>> next = new ArrayList<>(buckets);
         List<GroupMetadata> removed = new ArrayList<>();
-        for (GroupMetadata row : deleted) {
-            removed.add(Objects.requireNonNull(writable(next, row).remove(row.name())));
+        for (GroupMetadata group : deleted) {
+            removed.add(Objects.requireNonNull(writable(next, group).remove(group.name())));
         }
-        for (GroupMetadata row : put) {
-            Optional.ofNullable(writable(next, row).put(row.name(), row)).ifPresent(removed::add);
+        for (GroupMetadata group : put) {
+            Optional.ofNullable(writable(next, group).put(group.name(), group)).ifPresent(removed::add);
         }
-        return new GroupMetadataMap(next, size + put.size() - removed.size(), census.with(removed, List.copyOf(put)));
+        return new GroupMetadataMap(
+                next, size + put.size() - removed.size(), replicaCounts.with(removed, List.copyOf(put)));
     }
 
-    private static Map<String, GroupMetadata> writable(List<Map<String, GroupMetadata>> next, GroupMetadata row) {
-        int index = bucketOf(row.name());
+    private static Map<String, GroupMetadata> writable(List<Map<String, GroupMetadata>> next, GroupMetadata group) {
+        int index = bucketOf(group.name());
         next.set(index, new HashMap<>(next.get(index)));
         return next.get(index);
     }
@@ -85,7 +86,7 @@ public final class GroupMetadataMap extends AbstractMap<String, GroupMetadata> {
     }
 
     public ReplicaCountsByHost census() {
-        return census;
+        return replicaCounts;
     }
 
     @Override

@@ -35,15 +35,15 @@ public record GroupRestorePlan(
 
     /**
      * Returns whether this plan can still be applied, that is, whether the group has not changed in a conflicting way
-     * since the plan was made. {@code row} is the group's metadata, or null if the group does not exist.
+     * since the plan was made. {@code group} is the group's metadata, or null if the group does not exist.
      */
-    public boolean fits(@Nullable GroupMetadata row) {
-        if (row == null) {
+    public boolean fits(@Nullable GroupMetadata group) {
+        if (group == null) {
             return replaced == 0;
         }
-        ReplicaMetadata survivor = row.replicaOn(host());
-        return row.clusterId() == replaced
-                && additions() > row.additions()
+        ReplicaMetadata survivor = group.replicaOn(host());
+        return group.clusterId() == replaced
+                && additions() > group.additions()
                 && (seed.term() == 0 || (survivor != null && survivor.key() == seed.key()));
     }
 

@@ -20,8 +20,8 @@ public record PendingGroupDeletion(GroupMetadata row, List<Long> awaited, int vo
         awaited = List.copyOf(awaited);
     }
 
-    static PendingGroupDeletion of(GroupMetadata row) {
-        return new PendingGroupDeletion(row, row.hosts(), 0);
+    static PendingGroupDeletion of(GroupMetadata group) {
+        return new PendingGroupDeletion(group, group.hosts(), 0);
     }
 
     /**

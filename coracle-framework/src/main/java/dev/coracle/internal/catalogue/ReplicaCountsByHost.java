@@ -34,15 +34,15 @@ public record ReplicaCountsByHost(
      * Adds the given groups' replicas and leaders to the counts, or subtracts them if {@code sign} is -1. Returns the
      * resulting change in the number of groups that run on only some of the hosts.
      */
-    private int count(List<GroupMetadata> rows, int sign) {
+    private int count(List<GroupMetadata> groups, int sign) {
         int difference = 0;
-        for (GroupMetadata row : rows) {
-            for (ReplicaMetadata replica : row.replicas()) {
+        for (GroupMetadata group : groups) {
+            for (ReplicaMetadata replica : group.replicas()) {
                 add(replicas, replica.host(), sign);
-                add(staying, new Share(replica.host(), row.traits().type()), replica.leaving() ? 0 : sign);
+                add(staying, new Share(replica.host(), group.traits().type()), replica.leaving() ? 0 : sign);
             }
-            add(leaders, row.leaderHost(), sign);
-            difference += row.assignment() == null ? 0 : sign;
+            add(leaders, group.leaderHost(), sign);
+            difference += group.assignment() == null ? 0 : sign;
         }
         return difference;
     }

@@ -70,12 +70,12 @@ final class ClientGroupLocator extends GroupLeaderHostLocator implements GroupLo
     }
 
     /**
-     * Returns whether the group has been deleted and recreated, that is, whether {@code row} describes a newer group
+     * Returns whether the group has been deleted and recreated, that is, whether {@code group} describes a newer group
      * than the one that this locator first found.
      */
-    boolean precedes(GroupMetadata row) {
+    boolean precedes(GroupMetadata group) {
         Place known = first;
-        return known != null && known.rootId == cluster.id() && known.row.id() < row.id();
+        return known != null && known.rootId == cluster.id() && known.row.id() < group.id();
     }
 
     /**

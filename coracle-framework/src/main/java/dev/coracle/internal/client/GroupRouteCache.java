@@ -157,11 +157,11 @@ public final class GroupRouteCache {
      * Returns the tracker through which administrative requests are sent to a group. Such requests contain no
      * application commands, so the caller need not supply the group's type.
      */
-    PendingRequestTracker forOperator(GroupMetadata row) {
-        ExpectedGroupDescriptor any =
-                new ExpectedGroupDescriptor(row.name(), row.traits().type(), ApplicationKindCompatibility.NONE, "", 0);
+    PendingRequestTracker forOperator(GroupMetadata group) {
+        ExpectedGroupDescriptor any = new ExpectedGroupDescriptor(
+                group.name(), group.traits().type(), ApplicationKindCompatibility.NONE, "", 0);
         synchronized (groups) {
-            return current(any, 0, RequestTraceFactory.NONE, known -> known.precedes(row)).requests;
+            return current(any, 0, RequestTraceFactory.NONE, known -> known.precedes(group)).requests;
         }
     }
 

@@ -275,8 +275,8 @@ public final class HostBackupDownloader {
      * too.
      */
     private void fetchGroup(String group, OutputStream out) throws IOException {
-        GroupMetadata row = catalogue.group(group);
-        if (row == null) {
+        GroupMetadata metadata = catalogue.group(group);
+        if (metadata == null) {
             throw new IOException(
                     "there is no group \"" + group + "\"; the name of a shard ends with its number, as in carts/0");
         }
@@ -290,8 +290,9 @@ public final class HostBackupDownloader {
                 continue;
             }
             try {
-                if (BackupReceiver.receiveGroup(calls, host, group, row.traits().kind(), out)) {
-                    requireNoSuccessor(host, row);
+                if (BackupReceiver.receiveGroup(
+                        calls, host, group, metadata.traits().kind(), out)) {
+                    requireNoSuccessor(host, metadata);
                     hosts.remove(address);
                     hosts.add(0, address);
                     return;
@@ -312,13 +313,13 @@ public final class HostBackupDownloader {
      * Throws an exception if the group was deleted while its backup was downloaded. The data could then belong to a
      * newer group that has the same name, but not the type that the backup records.
      */
-    private void requireNoSuccessor(MembersReply host, GroupMetadata row) throws IOException {
-        byte[] request = GroupLocations.request(List.of(row.name()));
+    private void requireNoSuccessor(MembersReply host, GroupMetadata group) throws IOException {
+        byte[] request = GroupLocations.request(List.of(group.name()));
         GroupLocations reply = SnapshotDownloadStream.await(calls.run(
                 calls.timeout(),
                 () -> calls.callHost(host.clusterId(), host.address(), CallKind.LOCATE, request)
                         .thenApply(RpcClientUtils.decoding(host.address(), GroupLocations::decode))));
-        if (reply.found().stream().noneMatch(found -> found.row().id() == row.id())) {
+        if (reply.found().stream().noneMatch(found -> found.row().id() == group.id())) {
             throw new IOException("it was deleted meanwhile");
         }
     }

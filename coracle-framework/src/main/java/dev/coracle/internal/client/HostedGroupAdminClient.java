@@ -207,10 +207,11 @@ public final class HostedGroupAdminClient {
                 future::complete, failure -> future.completeExceptionally(requests.exception(failure)));
     }
 
-    private static Verification byHosts(Verification found, GroupMetadata row) {
+    private static Verification byHosts(Verification found, GroupMetadata group) {
         Map<Long, String> digests = MemberIds.byId();
         found.digests().forEach((member, digest) -> digests.put(ReplicaMetadata.hostOf(member), digest));
-        List<String> problems = found.problems().stream().map(row::namingHosts).toList();
+        List<String> problems =
+                found.problems().stream().map(group::namingHosts).toList();
         return new Verification(
                 found.index(),
                 digests,

@@ -54,15 +54,15 @@ final class OldReplicaShutdownWaiter {
     void find(List<GroupRestorePlan> foundings, LongPredicate answers) throws IOException {
         Map<String, GroupRestorePlan> replacing = new TreeMap<>();
         foundings.stream()
-                .filter(founding -> founding.replaced() != 0)
-                .forEach(founding -> replacing.put(founding.group(), founding));
+                .filter(restorePlan -> restorePlan.replaced() != 0)
+                .forEach(restorePlan -> replacing.put(restorePlan.group(), restorePlan));
         for (GroupLocations.Location old : locate(List.copyOf(replacing.keySet()))) {
-            GroupRestorePlan founding =
+            GroupRestorePlan restorePlan =
                     Objects.requireNonNull(replacing.get(old.row().name()));
             old.row().hosts().stream()
-                    .filter(host -> host != founding.host() && answers.test(host))
+                    .filter(host -> host != restorePlan.host() && answers.test(host))
                     .forEach(host -> byHost.computeIfAbsent(host, absent -> new ArrayList<>())
-                            .add(founding));
+                            .add(restorePlan));
         }
     }
 
@@ -72,8 +72,8 @@ final class OldReplicaShutdownWaiter {
      */
     void awaitStops() {
         for (Member host : hosts.list().members()) {
-            for (GroupRestorePlan founding : byHost.getOrDefault(host.id(), List.of())) {
-                if (!maybeAwait(host, founding)) {
+            for (GroupRestorePlan restorePlan : byHost.getOrDefault(host.id(), List.of())) {
+                if (!maybeAwait(host, restorePlan)) {
                     break;
                 }
             }
@@ -85,11 +85,11 @@ final class OldReplicaShutdownWaiter {
      * Returns true if the host responds, even with a refusal, because a host refuses this call while the replica is
      * shutting down.
      */
-    private boolean maybeAwait(Member host, GroupRestorePlan founding) {
+    private boolean maybeAwait(Member host, GroupRestorePlan restorePlan) {
         byte[] request = RestoreStep.AWAIT
                 .to(host.id())
-                .text(founding.group())
-                .int64(founding.clusterId())
+                .text(restorePlan.group())
+                .int64(restorePlan.clusterId())
                 .toByteArray();
         try {
             return SnapshotDownloadStream.await(calls.run(

@@ -150,18 +150,18 @@ public final class OnlineRestoreClient {
                         .int64(leftNanos()));
         lastEvents.forEach(listener);
         replaced.awaitStops();
-        for (GroupRestorePlan founding : plan.foundings()) {
+        for (GroupRestorePlan restorePlan : plan.foundings()) {
             try {
                 call(
-                        founding.host(),
+                        restorePlan.host(),
                         RestoreStep.AWAIT
-                                .to(founding.host())
-                                .text(founding.group())
-                                .int64(founding.clusterId()));
+                                .to(restorePlan.host())
+                                .text(restorePlan.group())
+                                .int64(restorePlan.clusterId()));
             } catch (IOException e) {
                 throw new IOException(
-                        "the restore has taken effect, but \"" + founding.group() + "\" does not run on "
-                                + MemberIds.nameOf(founding.host()) + ": " + e.getMessage(),
+                        "the restore has taken effect, but \"" + restorePlan.group() + "\" does not run on "
+                                + MemberIds.nameOf(restorePlan.host()) + ": " + e.getMessage(),
                         e);
             }
         }
@@ -200,47 +200,47 @@ public final class OnlineRestoreClient {
      */
     private CompatibilityVersion send(
             GroupBackupFormat.Reader reader,
-            GroupRestorePlan founding,
+            GroupRestorePlan restorePlan,
             Found plan,
             boolean publishes,
             StoreRevisions revisions)
             throws IOException, StartException, StorageException {
         ImmutableGroupProperties traits = plan.declarations().stream()
-                .filter(declared -> declared.name().equals(GroupNames.setOf(founding.group())))
+                .filter(declared -> declared.name().equals(GroupNames.setOf(restorePlan.group())))
                 .findFirst()
                 .orElseThrow()
                 .traits();
-        RestoreLogUploader sender = new RestoreLogUploader(founding, request -> {
+        RestoreLogUploader sender = new RestoreLogUploader(restorePlan, request -> {
             renewIfDue();
-            call(founding.host(), request);
-            List<Long> begun = keys.computeIfAbsent(founding.host(), host -> new ArrayList<>());
-            if (!begun.contains(founding.seed().key())) {
-                begun.add(founding.seed().key());
+            call(restorePlan.host(), request);
+            List<Long> begun = keys.computeIfAbsent(restorePlan.host(), host -> new ArrayList<>());
+            if (!begun.contains(restorePlan.seed().key())) {
+                begun.add(restorePlan.seed().key());
             }
         });
         PostRestoreRevisionEntryBuilder small = PostRestoreRevisionEntryBuilder.ifWanted(revisions, traits);
-        RestoredGroupLogWriter group =
-                new RestoredGroupLogWriter(founding.memberId(), small == null ? sender : small.beforeEntries(sender));
+        RestoredGroupLogWriter group = new RestoredGroupLogWriter(
+                restorePlan.memberId(), small == null ? sender : small.beforeEntries(sender));
         RestoredLogSummary restored =
-                group.fill(reader, founding.group(), traits, small == null ? sender : small.beforeSnapshot(sender));
+                group.fill(reader, restorePlan.group(), traits, small == null ? sender : small.beforeSnapshot(sender));
         if (restored.required().level() > CompatibilityVersion.LEVEL) {
             throw new IOException(
-                    "\"" + founding.group() + "\" needs " + restored.required() + ": use a newer Coracle");
+                    "\"" + restorePlan.group() + "\" needs " + restored.required() + ": use a newer Coracle");
         }
 
         EntryId last = group.found(
                 restored.last(),
-                Math.max(terms.above(founding), reader.head().timeMillis()),
+                Math.max(terms.above(restorePlan), reader.head().timeMillis()),
                 Bytes.EMPTY,
                 CompatibilityVersion.ofHosts(traits.onDisk()));
         if (small != null) {
-            sender.accept(small.entryAfter(last, founding.clusterId(), world.timeMillis()));
+            sender.accept(small.entryAfter(last, restorePlan.clusterId(), world.timeMillis()));
         } else if (publishes) {
-            group.release(restored, last, founding.clusterId());
+            group.release(restored, last, restorePlan.clusterId());
         }
         sender.end();
         restored.lastEventOf(
-                        founding.group(),
+                        restorePlan.group(),
                         plan.foundings().stream().map(GroupRestorePlan::group).toList())
                 .ifPresent(lastEvents::add);
         return restored.required();

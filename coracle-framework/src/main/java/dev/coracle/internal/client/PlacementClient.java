@@ -7,7 +7,7 @@ import dev.coracle.effects.GapReport;
 import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.client.ClientClusterMembershipTracker.MembersReply;
-import dev.coracle.internal.effects.leader.OutboxAndTimerReportCodec;
+import dev.coracle.internal.effects.leader.EffectReportCodec;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RecoverGroupResponse;
 import dev.coracle.internal.rpc.RpcClientUtils;
@@ -49,11 +49,11 @@ public record PlacementClient(MemberAdminClient calls) {
         return call(
                 CallKind.DELETE_GROUP,
                 timed(new ByteWriter().text(group)),
-                reply -> OutboxAndTimerReportCodec.decodeDeletion(group, reply));
+                reply -> EffectReportCodec.decodeDeletion(group, reply));
     }
 
     public CompletableFuture<GapReport> gaps(boolean accepts) {
-        return call(CallKind.GAPS, timed(new ByteWriter().bool(accepts)), OutboxAndTimerReportCodec::decodeGaps);
+        return call(CallKind.GAPS, timed(new ByteWriter().bool(accepts)), EffectReportCodec::decodeGaps);
     }
 
     public CompletableFuture<GroupRecovery> recover(String group, boolean dryRun, Consumer<LastEvent> listener) {

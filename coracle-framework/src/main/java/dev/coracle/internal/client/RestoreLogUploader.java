@@ -27,13 +27,13 @@ final class RestoreLogUploader implements RestoredLogSummary.Snapshots, GroupBac
         void send(ByteWriter request) throws IOException;
     }
 
-    private final GroupRestorePlan founding;
+    private final GroupRestorePlan restorePlan;
     private final Line line;
     private final ByteArrayOutputStream entries = new ByteArrayOutputStream();
     private int pieces;
 
-    RestoreLogUploader(GroupRestorePlan founding, Line line) {
-        this.founding = founding;
+    RestoreLogUploader(GroupRestorePlan restorePlan, Line line) {
+        this.restorePlan = restorePlan;
         this.line = line;
     }
 
@@ -44,7 +44,7 @@ final class RestoreLogUploader implements RestoredLogSummary.Snapshots, GroupBac
                 new ByteWriter()
                         .int64(metadata.index())
                         .int64(metadata.term())
-                        .int64(founding.memberId())
+                        .int64(restorePlan.memberId())
                         .toByteArray());
         ByteArrayOutputStream start = new ByteArrayOutputStream();
         head.write(start);
@@ -77,8 +77,8 @@ final class RestoreLogUploader implements RestoredLogSummary.Snapshots, GroupBac
     }
 
     private void send(RestoreStep step, byte[] data) throws IOException {
-        line.send(step.to(founding.host())
-                .int64(founding.seed().key())
+        line.send(step.to(restorePlan.host())
+                .int64(restorePlan.seed().key())
                 .int32(pieces++)
                 .rest(data));
     }

@@ -117,8 +117,8 @@ final class RestoredGroupFirstTermSelector {
     }
 
     /** Returns the lowest term with which the given restored group may start. */
-    long above(GroupRestorePlan founding) {
+    long above(GroupRestorePlan restorePlan) {
         return RestoredGroupLogWriter.firstTerm(
-                terms.getOrDefault(founding.replaced(), 0L), world.timeMillis() + aheadMillis);
+                terms.getOrDefault(restorePlan.replaced(), 0L), world.timeMillis() + aheadMillis);
     }
 }

@@ -8,7 +8,7 @@ import dev.coracle.SessionId;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.Once;
 import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
+import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTask;
@@ -132,7 +132,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
             return requests.failed(RequestObserver.Kind.COMMAND, requests.exception(refusal));
         }
         CommandAppendPreconditions needed = options.needs.apply(command).withKey();
-        byte[] data = new OutboxAndTimerLogEntry.Keyed(0, key, bytes).encode();
+        byte[] data = new EffectLogEntry.Keyed(0, key, bytes).encode();
         return send(new IdempotentProposeTask<>(data, needed, options.results), needed, data.length, timeout);
     }
 

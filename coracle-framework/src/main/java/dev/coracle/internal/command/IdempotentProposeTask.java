@@ -13,7 +13,7 @@ public final class IdempotentProposeTask<R extends @Nullable Object> extends Rep
     /**
      * Creates a task that proposes an encoded command.
      *
-     * @param data the command and its idempotency key, encoded as an {@code OutboxAndTimerLogEntry.Keyed}. The leader fills in
+     * @param data the command and its idempotency key, encoded as an {@code EffectLogEntry.Keyed}. The leader fills in
      *     the key's expiry time
      */
     public IdempotentProposeTask(byte[] data, CommandAppendPreconditions needed, Codec<R> results) {

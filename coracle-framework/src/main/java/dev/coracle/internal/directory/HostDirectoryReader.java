@@ -142,11 +142,11 @@ public final class HostDirectoryReader {
 
     /** Returns the metadata of a group, which must be one of the {@link #groups} in this directory. */
     public GroupMetadata row(String group) {
-        GroupMetadata row = catalogue().group(group);
-        if (row == null) {
+        GroupMetadata metadata = catalogue().group(group);
+        if (metadata == null) {
             throw new IllegalArgumentException(noSuchGroup(group));
         }
-        return row;
+        return metadata;
     }
 
     /** Returns this host's replica of one of the {@link #groups}. */

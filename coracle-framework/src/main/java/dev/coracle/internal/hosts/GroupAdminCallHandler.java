@@ -7,7 +7,7 @@ import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.catalogue.GroupCatalogueCommand;
-import dev.coracle.internal.effects.leader.OutboxAndTimerReportCodec;
+import dev.coracle.internal.effects.leader.EffectReportCodec;
 import dev.coracle.internal.hosts.admin.GroupAdminOperations;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.ReceiverIdCheck;
@@ -37,12 +37,12 @@ record GroupAdminCallHandler(long host, GroupAdminOperations admin, Clock clock)
     }
 
     private void delete(ByteReader in, Responder responder) throws MalformedException {
-        Reply<DeletionReport> reply = HostRpcDispatcher.answering(responder, OutboxAndTimerReportCodec::encode);
+        Reply<DeletionReport> reply = HostRpcDispatcher.answering(responder, EffectReportCodec::encode);
         admin.deleter().delete(in.text("group"), deadline(in), reply);
     }
 
     private void findGaps(ByteReader in, Responder responder) throws MalformedException {
-        Reply<GapReport> reply = HostRpcDispatcher.answering(responder, OutboxAndTimerReportCodec::encode);
+        Reply<GapReport> reply = HostRpcDispatcher.answering(responder, EffectReportCodec::encode);
         admin.gaps().find(in.bool("accepts"), deadline(in), reply);
     }
 

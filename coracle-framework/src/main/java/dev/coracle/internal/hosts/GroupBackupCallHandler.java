@@ -85,8 +85,8 @@ record GroupBackupCallHandler(
     }
 
     private void sendGroup(ByteReader in, Responder responder) throws MalformedException {
-        ReplicaLifecycleManager slot = replicas.slot(in.text("group"));
-        RaftMemberComponents<?, ?, ?> replica = slot == null ? null : slot.serving();
+        ReplicaLifecycleManager lifecycle = replicas.slot(in.text("group"));
+        RaftMemberComponents<?, ?, ?> replica = lifecycle == null ? null : lifecycle.serving();
         sender.handle(replica == null ? null : replica.backups(), in, responder);
     }
 }

@@ -29,8 +29,8 @@ import dev.coracle.internal.hosts.root.RootGroupMembershipPolicy;
 import dev.coracle.internal.local.DeferredNetworkReference;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.MemberLifecycle;
-import dev.coracle.internal.local.MemberLogAndSnapshotStores;
-import dev.coracle.internal.member.MemberThreadsAndListeners;
+import dev.coracle.internal.local.MemberStores;
+import dev.coracle.internal.member.MemberResources;
 import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.process.MultiGroupStartupHooks;
 import dev.coracle.internal.request.MembershipChangePolicy;
@@ -84,7 +84,7 @@ final class MultiGroupHostComponents implements MultiGroupStartupHooks {
      */
     record Parts(
             RaftMemberComponents<?, ?, ?> root,
-            MemberThreadsAndListeners resources,
+            MemberResources resources,
             DeferredNetworkReference network,
             ReplicaPlacementCoordinator placement,
             LocalReplicaRegistry replicas,
@@ -151,8 +151,8 @@ final class MultiGroupHostComponents implements MultiGroupStartupHooks {
     }
 
     @Override
-    public MemberLogAndSnapshotStores rootStores(StateMachine<?, ?> machine) {
-        return MemberLogAndSnapshotStores.ofStreams(storage.snapshots(HostStorage.ROOT), machine, () -> {
+    public MemberStores rootStores(StateMachine<?, ?> machine) {
+        return MemberStores.ofStreams(storage.snapshots(HostStorage.ROOT), machine, () -> {
             LogStore log = storage.openLog(HostStorage.ROOT);
             pools.start(log, parts().network().get()::flush);
             return log;
@@ -169,7 +169,7 @@ final class MultiGroupHostComponents implements MultiGroupStartupHooks {
     @SuppressWarnings("unchecked")
     public void assemble(
             RaftMemberComponents<?, ?, ?> root,
-            MemberThreadsAndListeners resources,
+            MemberResources resources,
             DataDirectory directory,
             DeferredNetworkReference network)
             throws StartException, StorageException {
@@ -189,7 +189,7 @@ final class MultiGroupHostComponents implements MultiGroupStartupHooks {
         Map<String, Integer> replicaCounts = new TreeMap<>(declared.replicas());
         replicaCounts.values().removeIf(count -> count == 0);
         ReplicaStatusCollector reports = new ReplicaStatusCollector(resources.timer, world.clock());
-        ReplicaReportCollector survey = new ReplicaReportCollector(
+        ReplicaReportCollector reportCollector = new ReplicaReportCollector(
                 root.node().id(),
                 deadlineNanos -> reports.ask(parts().replicas().own(), deadlineNanos)
                         .thenApply(samples -> samples.stream()
@@ -206,30 +206,30 @@ final class MultiGroupHostComponents implements MultiGroupStartupHooks {
                 !(settings.zone + settings.leaderZone).isEmpty(),
                 profile::get,
                 profile::refineSizes,
-                survey);
+                reportCollector);
         ReplicaFactory factory = new ReplicaFactory(
                 settings, root, resources, network, placement, files, heap, pools, budgets, onReplicaStarted);
         LocalReplicaRegistry replicas =
                 new LocalReplicaRegistry(root.node(), factory, files, declared, placement.editor(), placement::report);
-        ReplacementHostReadinessGate copies = new ReplacementHostReadinessGate(
+        ReplacementHostReadinessGate readinessGate = new ReplacementHostReadinessGate(
                 settings.replaces,
                 root.replica()::membership,
                 placement,
-                survey,
+                reportCollector,
                 directory,
                 resources,
                 settings.startTimeoutNanos());
         // Wait for the root group's log to be replayed, because this host does not know until then which hosts were
         // lost. Then start checking whether their replicas have been replaced.
-        var unused = following.thenRun(() -> resources.worker.execute(copies::watch));
+        var unused = following.thenRun(() -> resources.worker.execute(readinessGate::watch));
         HostHealth health = new HostHealth(
                 root.node().id(),
                 catalogue::state,
-                copies,
+                readinessGate,
                 placement,
                 replicas,
                 reports,
-                survey,
+                reportCollector,
                 resources.timing,
                 settings.startTimeoutNanos());
         ClusterIdentityFile file = directory.member();

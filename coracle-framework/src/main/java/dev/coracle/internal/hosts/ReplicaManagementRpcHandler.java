@@ -106,9 +106,9 @@ final class ReplicaManagementRpcHandler {
     /** Returns whether this host has declared a group that the cluster's catalogue of groups has not recorded yet. */
     private boolean awaitsRecord(String name) {
         GroupCatalogueState state = catalogue.get();
-        ReplicaLifecycleManager slot = replicas.slot(name);
-        return slot != null
-                && slot.row() == null
+        ReplicaLifecycleManager lifecycle = replicas.slot(name);
+        return lifecycle != null
+                && lifecycle.row() == null
                 && state.group(name) == null
                 && !state.deletions().declared().contains(GroupNames.setOf(name));
     }
@@ -117,18 +117,18 @@ final class ReplicaManagementRpcHandler {
         GroupCatalogueState state = catalogue.get();
         List<GroupLocations.Location> found = new ArrayList<>();
         for (String name : names) {
-            GroupMetadata row = state.group(name);
-            if (row != null) {
+            GroupMetadata group = state.group(name);
+            if (group != null) {
                 int shards = state.shards().getOrDefault(name.substring(0, Math.max(0, name.indexOf('/'))), 0);
-                found.add(new GroupLocations.Location(row, leaderHost(name), shards));
+                found.add(new GroupLocations.Location(group, leaderHost(name), shards));
             }
         }
         return found;
     }
 
     private long leaderHost(String group) {
-        ReplicaLifecycleManager slot = replicas.slot(group);
-        RaftMemberComponents<?, ?, ?> running = slot == null ? null : slot.running();
+        ReplicaLifecycleManager lifecycle = replicas.slot(group);
+        RaftMemberComponents<?, ?, ?> running = lifecycle == null ? null : lifecycle.running();
         return running == null ? 0 : ReplicaMetadata.hostOf(running.node().leader());
     }
 
@@ -143,14 +143,15 @@ final class ReplicaManagementRpcHandler {
     }
 
     private void restart(ByteReader request, Responder responder) throws MalformedException {
-        ReplicaLifecycleManager slot = replicas.slot(request.text("group"));
+        ReplicaLifecycleManager lifecycle = replicas.slot(request.text("group"));
         if (!ReceiverIdCheck.accepts(request, root.id(), responder)) {
             return;
         }
-        if (slot == null) {
+        if (lifecycle == null) {
             responder.refuse(MemberIds.nameOf(root.id()) + " knows no group of that name");
         } else {
-            var unused = slot.restart()
+            var unused = lifecycle
+                    .restart()
                     .thenAccept(
                             problem -> problem.ifPresentOrElse(responder::refuse, () -> responder.answer(new byte[0])));
         }

@@ -24,7 +24,7 @@ import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
 import dev.coracle.internal.hosts.replicas.ReplicaStatusCollector;
 import dev.coracle.internal.hosts.replicas.ReplicaStatusSample;
 import dev.coracle.internal.hosts.root.ReplicaPlacementCoordinator;
-import dev.coracle.internal.member.MemberThreadsAndListeners;
+import dev.coracle.internal.member.MemberResources;
 import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.member.RaftNodeStarter;
 import dev.coracle.internal.process.ServerProcessComponents;
@@ -57,11 +57,11 @@ import java.util.stream.Stream;
 /** Starts a host and its groups, and serves the requests that involve more than one group. Thread-safe. */
 public final class RunningHost {
     private final RaftMemberComponents<?, ?, ?> root;
-    private final MemberThreadsAndListeners resources;
+    private final MemberResources resources;
     private final ReplicaPlacementCoordinator placement;
     private final LocalReplicaRegistry replicas;
     private final ReplicaStatusCollector reports;
-    private final ConsistentBackupSender cuts;
+    private final ConsistentBackupSender backupSender;
     private final GroupAdminOperations admin;
     private final World.Threads threads;
 
@@ -71,7 +71,7 @@ public final class RunningHost {
         placement = parts.placement();
         replicas = parts.replicas();
         reports = parts.reports();
-        cuts = parts.cuts();
+        backupSender = parts.cuts();
         admin = parts.admin();
         this.threads = threads;
     }
@@ -199,16 +199,16 @@ public final class RunningHost {
             throws IOException, StorageException {
         new ConsistentBackupWriter(
                         new InProcessBackupSourceClient(
-                                root.requests(), root.node().id(), placement.editor(), cuts),
+                                root.requests(), root.node().id(), placement.editor(), backupSender),
                         catalogue,
                         selection,
-                        cuts.newNumber())
+                        backupSender.newNumber())
                 .write(out);
     }
 
     /** Restarts a stopped replica, and replies once it has restored its snapshot. */
-    public void restart(ReplicaLifecycleManager slot, Reply<VoidResult> reply) {
-        CompletableFuture<Optional<String>> outcome = slot.restart();
+    public void restart(ReplicaLifecycleManager lifecycle, Reply<VoidResult> reply) {
+        CompletableFuture<Optional<String>> outcome = lifecycle.restart();
         var unused = CompletableFuture.anyOf(outcome, after(root.settings().startTimeoutNanos()))
                 .thenRun(() -> {
                     if (root.node().hasStopped()) {
@@ -254,9 +254,9 @@ public final class RunningHost {
      * Collects and summarizes the status of the given groups. Never fails, and also works after the host has stopped.
      */
     public <T> CompletableFuture<T> status(
-            List<ReplicaLifecycleManager> slots, Function<List<GroupStatus>, T> summary) {
+            List<ReplicaLifecycleManager> lifecycles, Function<List<GroupStatus>, T> summary) {
         RequestPromise<T> promise = root.callbacks().newUnguardedPromise();
-        var unused = reports.ask(slots, resources.timing.requestDeadlineNanos())
+        var unused = reports.ask(lifecycles, resources.timing.requestDeadlineNanos())
                 .thenAccept(samples -> promise.answer(summary.apply(
                         samples.stream().map(ReplicaStatusSample::status).toList())));
         return promise;
@@ -305,8 +305,8 @@ public final class RunningHost {
     /**
      * Returns whether a declared group is still waiting to be created, because too few other hosts know its group type.
      */
-    public boolean awaitsOtherHosts(ReplicaLifecycleManager slot) {
-        return slot.row() == null && placement.declarers().othersLack(slot.type());
+    public boolean awaitsOtherHosts(ReplicaLifecycleManager lifecycle) {
+        return lifecycle.row() == null && placement.declarers().othersLack(lifecycle.type());
     }
 
     public CompletableFuture<PlacementStatus> placement() {

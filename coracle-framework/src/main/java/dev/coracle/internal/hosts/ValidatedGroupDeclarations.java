@@ -153,16 +153,16 @@ final class ValidatedGroupDeclarations implements GroupTypeRegistry {
     }
 
     @Override
-    public @Nullable ReplicaStartSettings planFor(GroupMetadata row) {
-        GroupTypeSettings<?, ?, ?> type = types.get(row.traits().type());
+    public @Nullable ReplicaStartSettings planFor(GroupMetadata group) {
+        GroupTypeSettings<?, ?, ?> type = types.get(group.traits().type());
         if (type != null) {
-            return plan(type, row.name());
+            return plan(type, group.name());
         }
-        if (missingTypes.add(row.traits().type())) {
+        if (missingTypes.add(group.traits().type())) {
             LOG.warn(
                     "this host has no type \"{}\", so it does not run \"{}\" or other groups of that type",
-                    row.traits().type(),
-                    row.name());
+                    group.traits().type(),
+                    group.name());
         }
         return null;
     }

@@ -8,7 +8,7 @@ import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.NodeStartHistory;
 import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.local.MemberLifecycle;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.transport.grpc.Handshake;
 import dev.coracle.transport.grpc.RefusalCode;
 import dev.coracle.transport.grpc.Verdict;
@@ -66,7 +66,7 @@ public final class CopiedDirectoryDetector {
     private final DataDirectory directory;
     private final MemberLifecycle lifecycle;
     private final World.Worker worker;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
 
     /**
      * The runs (process lifetimes) of each peer that this member has allowed to connect, by member ID. The map's size
@@ -92,7 +92,7 @@ public final class CopiedDirectoryDetector {
             DataDirectory directory,
             MemberLifecycle lifecycle,
             World.Worker worker,
-            MemberClockAndTimeouts timing) {
+            MemberTiming timing) {
         this.contacts = contacts;
         this.directory = directory;
         this.lifecycle = lifecycle;

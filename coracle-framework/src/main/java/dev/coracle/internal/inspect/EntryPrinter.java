@@ -1,7 +1,7 @@
 package dev.coracle.internal.inspect;
 
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
+import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.LogFormat;
 import dev.coracle.node.StorageException;
@@ -75,8 +75,8 @@ public record EntryPrinter(
         try {
             EntryEnvelope envelope = logFormat.decode(data);
             if (envelope instanceof EntryEnvelope.OfEffects) {
-                OutboxAndTimerLogEntry effect = OutboxAndTimerLogEntry.decode(data);
-                return effect instanceof OutboxAndTimerLogEntry.Keyed keyed
+                EffectLogEntry effect = EffectLogEntry.decode(data);
+                return effect instanceof EffectLogEntry.Keyed keyed
                         ? keyed + ": " + command(keyed.command())
                         : effect.toString();
             }

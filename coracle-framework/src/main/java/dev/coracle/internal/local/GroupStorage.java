@@ -19,7 +19,7 @@ public interface GroupStorage {
      *     snapshots
      * @param member the services that an on-disk state machine needs; unused for an on-heap state machine
      */
-    MemberLogAndSnapshotStores open(StateMachine<?, ?> machine, DiskStateMachineLifecycle.MemberServices member)
+    MemberStores open(StateMachine<?, ?> machine, DiskStateMachineLifecycle.MemberServices member)
             throws StorageException;
 
     /**
@@ -28,7 +28,7 @@ public interface GroupStorage {
      *
      * @param term the term that the node has recovered from its log
      */
-    void markRunning(MemberLogAndSnapshotStores stores, long term) throws StorageException;
+    void markRunning(MemberStores stores, long term) throws StorageException;
 
     /**
      * Returns the files that record which log entries were skipped instead of applied, or null for an in-memory member.

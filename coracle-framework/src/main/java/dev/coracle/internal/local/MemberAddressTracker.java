@@ -6,7 +6,7 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RemoteMemberIdentity;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import java.util.HashMap;
@@ -38,7 +38,7 @@ public final class MemberAddressTracker implements GroupAddressBook {
 
     private final DeferredNetworkReference network;
     private final World.Worker worker;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
 
     /**
      * The address that each member has reported for itself, by member ID. Contains only addresses that differ from the
@@ -58,7 +58,7 @@ public final class MemberAddressTracker implements GroupAddressBook {
             LongFunction<@Nullable String> hints,
             DeferredNetworkReference network,
             World.Worker worker,
-            MemberClockAndTimeouts timing) {
+            MemberTiming timing) {
         this.node = node;
         this.membership = membership;
         this.directory = directory;

@@ -2,7 +2,7 @@ package dev.coracle.internal.local;
 
 import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.settings.LogEntryToSkip;
-import dev.coracle.internal.state.OutboxAndTimerStateHandler;
+import dev.coracle.internal.state.EffectStateHandler;
 import dev.coracle.internal.state.RunningCommandTracker;
 import dev.coracle.internal.state.StateDivergedException;
 import dev.coracle.node.StorageException;
@@ -23,7 +23,7 @@ public final class MemberFailureMessageBuilder {
     static String of(Throwable cause) {
         if (cause instanceof StorageException
                 || cause instanceof StateDivergedException
-                || cause instanceof OutboxAndTimerStateHandler.MismatchException) {
+                || cause instanceof EffectStateHandler.MismatchException) {
             return String.valueOf(cause.getMessage());
         }
         if (cause instanceof OutOfMemoryError) {

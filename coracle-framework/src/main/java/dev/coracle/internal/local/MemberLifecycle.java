@@ -1,7 +1,7 @@
 package dev.coracle.internal.local;
 
 import dev.coracle.StopReason;
-import dev.coracle.internal.state.OutboxAndTimerStateHandler;
+import dev.coracle.internal.state.EffectStateHandler;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -68,7 +68,7 @@ public final class MemberLifecycle {
      */
     public boolean contradictsLog() {
         StopReason reason = stopReason.get();
-        return reason != null && reason.cause() instanceof OutboxAndTimerStateHandler.MismatchException;
+        return reason != null && reason.cause() instanceof EffectStateHandler.MismatchException;
     }
 
     public boolean hasStopped() {

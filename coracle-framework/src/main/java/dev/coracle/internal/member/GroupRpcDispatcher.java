@@ -20,7 +20,7 @@ import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.rpc.ReceiverIdCheck;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.status.MemberStatusProvider;
 import dev.coracle.internal.status.MemberStatusRpc;
 import dev.coracle.internal.verify.LocalStateDigester;
@@ -40,9 +40,9 @@ public final class GroupRpcDispatcher {
     private final SnapshotTaker snapshots;
     private final LocalStateDigester digest;
     private final ClockSkewMonitor clocks;
-    private final ChecksumMismatchResolver changes;
+    private final ChecksumMismatchResolver mismatches;
     private final World.Worker worker;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
 
     GroupRpcDispatcher(
             GroupMemberIdentity identity,
@@ -53,9 +53,9 @@ public final class GroupRpcDispatcher {
             SnapshotTaker snapshots,
             LocalStateDigester digest,
             ClockSkewMonitor clocks,
-            ChecksumMismatchResolver changes,
+            ChecksumMismatchResolver mismatches,
             World.Worker worker,
-            MemberClockAndTimeouts timing) {
+            MemberTiming timing) {
         this.identity = identity;
         this.node = node;
         this.view = view;
@@ -64,7 +64,7 @@ public final class GroupRpcDispatcher {
         this.snapshots = snapshots;
         this.digest = digest;
         this.clocks = clocks;
-        this.changes = changes;
+        this.mismatches = mismatches;
         this.worker = worker;
         this.timing = timing;
     }
@@ -90,7 +90,7 @@ public final class GroupRpcDispatcher {
         ByteReader in = new ByteReader(request);
         switch (CallKind.of(kind)) {
             case AWAIT_APPLIED -> whenApplied(in, responder, () -> confirmApplied(responder));
-            case AGREEMENT -> whenApplied(in, responder, () -> responder.answer(changes.answer()));
+            case AGREEMENT -> whenApplied(in, responder, () -> responder.answer(mismatches.answer()));
             case SNAPSHOT -> withDeadline(in, responder, deadlineNanos -> snapshot(deadlineNanos, responder));
             case TRY_PIN -> withDeadline(in, responder, deadlineNanos -> tryPin(deadlineNanos, responder));
             case MEMBERS -> members(responder);
@@ -153,7 +153,7 @@ public final class GroupRpcDispatcher {
     }
 
     private void confirmApplied(Responder responder) {
-        if (changes.delaysPromotion()) {
+        if (mismatches.delaysPromotion()) {
             responder.unknown(MemberIds.nameOf(node.id()) + ": " + ChecksumMismatchResolver.UNREADY);
         } else {
             responder.answer(new byte[0]);

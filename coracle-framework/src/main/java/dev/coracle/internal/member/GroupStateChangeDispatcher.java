@@ -27,7 +27,7 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
     private final Supplier<MembershipProtocol> protocol;
     private final LeaderRequestRouter route;
     private final QueryRunner<?, ?> queries;
-    private final OutboxAndTimerComponents effects;
+    private final EffectComponents effects;
     private final PendingLearnerPromotions joiners;
     private final ListenerNotifier listeners;
     private final World.Worker worker;
@@ -49,7 +49,7 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
             Supplier<MembershipProtocol> protocol,
             LeaderRequestRouter route,
             QueryRunner<?, ?> queries,
-            OutboxAndTimerComponents effects,
+            EffectComponents effects,
             PendingLearnerPromotions joiners,
             ListenerNotifier listeners,
             World.Worker worker,

@@ -19,12 +19,12 @@ import dev.coracle.internal.command.QueryTask;
 import dev.coracle.internal.command.StateMachineCallTask;
 import dev.coracle.internal.effects.leader.DecidingStateMachineRunner;
 import dev.coracle.internal.effects.leader.DeliverMessagesTask;
+import dev.coracle.internal.effects.leader.EffectQueryTask;
 import dev.coracle.internal.effects.leader.InterGroupMessageBatch;
 import dev.coracle.internal.effects.leader.InterGroupMessageReceiver;
 import dev.coracle.internal.effects.leader.OutboxAdminRequestHandler;
 import dev.coracle.internal.effects.leader.OutboxAdminTask;
-import dev.coracle.internal.effects.leader.OutboxAndTimerQueryTask;
-import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
+import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.membership.AnnounceAddressTask;
 import dev.coracle.internal.membership.ChangeMembersTask;
@@ -201,7 +201,7 @@ final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
     }
 
     private static byte[] commandWithKey(byte[] data) throws MalformedException {
-        if (!(OutboxAndTimerLogEntry.decode(data) instanceof OutboxAndTimerLogEntry.Keyed keyed)
+        if (!(EffectLogEntry.decode(data) instanceof EffectLogEntry.Keyed keyed)
                 || keyed.key().length == 0
                 || keyed.key().length > Once.MAX_BYTES) {
             throw new MalformedException("command", "must have a key of 1 to " + Once.MAX_BYTES + " bytes");
@@ -233,7 +233,7 @@ final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
             case CLOSE_SESSION -> CloseSessionTask.read(in);
             case DELIVER -> new DeliverMessagesTask(InterGroupMessageBatch.read(in), messages);
             case EFFECTS -> OutboxAdminTask.read(in, effects);
-            case INQUIRE_EFFECTS -> OutboxAndTimerQueryTask.read(in, effects.state());
+            case INQUIRE_EFFECTS -> EffectQueryTask.read(in, effects.state());
             default -> throw new MalformedException("kind", kind + " is not known here");
         };
     }

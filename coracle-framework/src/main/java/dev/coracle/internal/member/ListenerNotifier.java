@@ -9,7 +9,7 @@ import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.local.MembershipAndLeaderTracker;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class ListenerNotifier {
     private final MemberLifecycle lifecycle;
     private final World.Worker retryWorker;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
     private final MemberLogger log;
     private final List<RaftListener> listeners;
     private final World.@Nullable Worker worker;
@@ -55,7 +55,7 @@ final class ListenerNotifier {
             MemberLogger log,
             MemberLifecycle lifecycle,
             World.Worker retryWorker,
-            MemberClockAndTimeouts timing,
+            MemberTiming timing,
             List<RaftListener> listeners,
             World.Threads threads,
             String name) {

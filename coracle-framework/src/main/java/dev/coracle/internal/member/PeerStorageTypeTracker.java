@@ -4,7 +4,7 @@ import dev.coracle.MemberReport;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.checkpoint.PeerDiskStateMachineLookup;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.status.MemberReportCollector;
 import dev.coracle.internal.version.MemberVersionProvider;
 import dev.coracle.node.NodeView;
@@ -29,7 +29,7 @@ final class PeerStorageTypeTracker implements PeerDiskStateMachineLookup {
     private final DeferredRaftNodeReference node;
     private final MemberVersionProvider versions;
     private final Supplier<MemberReportCollector> reports;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
 
     /**
      * Whether {@link #awaitsMajority} is currently waiting for more voters to report their versions. If so,
@@ -43,7 +43,7 @@ final class PeerStorageTypeTracker implements PeerDiskStateMachineLookup {
             DeferredRaftNodeReference node,
             MemberVersionProvider versions,
             Supplier<MemberReportCollector> reports,
-            MemberClockAndTimeouts timing) {
+            MemberTiming timing) {
         this.node = node;
         this.versions = versions;
         this.reports = reports;

@@ -17,12 +17,12 @@ import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.checkpoint.DiskStateMachineLifecycle;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.QueryRunner;
-import dev.coracle.internal.effects.state.OutboxAndTimerEntryApplier;
+import dev.coracle.internal.effects.state.EffectEntryApplier;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.MemberLifecycle;
-import dev.coracle.internal.local.MemberLogAndSnapshotStores;
+import dev.coracle.internal.local.MemberStores;
 import dev.coracle.internal.local.MembershipAndLeaderTracker;
 import dev.coracle.internal.local.PendingLearnerPromotions;
 import dev.coracle.internal.membership.LeadershipHandover;
@@ -42,8 +42,8 @@ import dev.coracle.internal.route.MonitoredPeerRegistry;
 import dev.coracle.internal.route.RemoteRequestRouter;
 import dev.coracle.internal.route.RequestClockAndTimeouts;
 import dev.coracle.internal.settings.LogEntryToSkip;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.LogFormat;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.internal.status.MemberEventCounters;
@@ -71,12 +71,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RaftMemberComponents<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     private final MemberConfiguration<C, R, S> settings;
-    private final MemberThreadsAndListeners resources;
+    private final MemberResources resources;
     private final DeferredRaftNodeReference node;
     private final ProcessWideServices context;
 
     private final ResettableStateMachine<C, R> machine;
-    private final MemberLogAndSnapshotStores stores;
+    private final MemberStores stores;
     private final SnapshotTransferTracker transfers;
     private final ReplicatedState<C, R> replica;
     private final MembershipAndLeaderTracker view;
@@ -85,14 +85,14 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
     private final MemberToLeaderRequestRouter route;
     private final PendingRequestTracker requests;
     private final CommandVersionGate gate;
-    private final OutboxAndTimerEntryApplier<C, R> rules;
-    private final OutboxAndTimerComponents effects;
+    private final EffectEntryApplier<C, R> rules;
+    private final EffectComponents effects;
     private final CommandSender<C, R> commands;
     private final QueryRunner<C, R> queries;
     private final LocalReadService<S> reads;
 
     private final LeadershipHandover leadership;
-    private final MemberRemovalHandler departure;
+    private final MemberRemovalHandler removal;
     private final MemberStatusProvider status;
     private final MemberReportCollector reports;
     private final SnapshotTaker snapshots;
@@ -120,7 +120,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
     /** Opens the member's snapshot store and creates its components, without starting any of them. */
     public RaftMemberComponents(
             MemberConfiguration<C, R, S> settings,
-            MemberThreadsAndListeners resources,
+            MemberResources resources,
             DeferredRaftNodeReference node,
             ProcessWideServices context)
             throws StorageException {
@@ -132,7 +132,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
         World.Threads threads = resources.threads;
         World.Worker worker = resources.worker;
         RetryAndDeadlineScheduler timer = resources.timer;
-        MemberClockAndTimeouts timing = resources.timing;
+        MemberTiming timing = resources.timing;
         GroupAddressBook contacts = context.contacts();
         MemberEventCounters counters = new MemberEventCounters();
 
@@ -142,7 +142,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
                 lifecycle::fail, resources.backupWorker, timing.electionNanos(), others, resources.log);
         stores = context.storage().open(machine, surroundings);
         transfers = new SnapshotTransferTracker(stores.streams());
-        rules = new OutboxAndTimerEntryApplier<>(settings, context.storage().agreements());
+        rules = new EffectEntryApplier<>(settings, context.storage().agreements());
         replica = newReplica(context.dialect().format());
         view = new MembershipAndLeaderTracker(node, replica, contacts);
         joiners = new PendingLearnerPromotions(contacts);
@@ -165,7 +165,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
                         ? RequestTraceFactory.NONE
                         : new RequestTraceFactory(settings.requestObserver, settings.group));
         gate = CommandVersionGate.ofMember(route, context.versionRaise(), context.versions());
-        effects = new OutboxAndTimerComponents(
+        effects = new EffectComponents(
                 settings,
                 rules,
                 replica::membership,
@@ -181,7 +181,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
         reads = new LocalReadService<>(settings.machine, node, requests, view, context.caller(), timer, timing);
 
         leadership = new LeadershipHandover(node, replica, this::taskContext, resources.log, timing);
-        departure = new MemberRemovalHandler(node.id(), context.storage(), lifecycle, route, worker, timer, timing);
+        removal = new MemberRemovalHandler(node.id(), context.storage(), lifecycle, route, worker, timer, timing);
         status = newStatus(counters);
         reports = new MemberReportCollector(status, context.caller(), worker, timer, timing);
         snapshots = new SnapshotTaker(
@@ -225,7 +225,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
                 snapshots,
                 digest,
                 effects.clocks,
-                effects.changes,
+                effects.mismatches,
                 worker,
                 timing);
         RequestClockAndTimeouts sender =
@@ -382,7 +382,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
      */
     public RaftNodeStarter prepare() throws StartException {
         MemberLifecycle lifecycle = resources.lifecycle;
-        MemberClockAndTimeouts timing = resources.timing;
+        MemberTiming timing = resources.timing;
         resources.listeners.watch(view);
         RaftNodeRunner runner = new RaftNodeRunner(
                 settings,
@@ -486,7 +486,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
         return commands;
     }
 
-    public OutboxAndTimerComponents effects() {
+    public EffectComponents effects() {
         return effects;
     }
 
@@ -514,7 +514,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
     }
 
     public MemberRemovalHandler departure() {
-        return departure;
+        return removal;
     }
 
     public MemberStatusProvider status() {
@@ -541,7 +541,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
         return observer;
     }
 
-    MemberThreadsAndListeners resources() {
+    MemberResources resources() {
         return resources;
     }
 }

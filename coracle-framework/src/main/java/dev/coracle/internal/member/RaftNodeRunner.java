@@ -11,9 +11,9 @@ import dev.coracle.internal.effects.state.MessagePayload;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.MemberFailureMessageBuilder;
 import dev.coracle.internal.local.MemberLifecycle;
-import dev.coracle.internal.local.MemberLogAndSnapshotStores;
+import dev.coracle.internal.local.MemberStores;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.state.OutboxAndTimerStateHandler;
+import dev.coracle.internal.state.EffectStateHandler;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.internal.state.RunningCommandTracker;
 import dev.coracle.internal.state.SkippedEntryMarkerFiles;
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 final class RaftNodeRunner {
     private final MemberConfiguration<?, ?, ?> settings;
     private final ProcessWideServices context;
-    private final MemberLogAndSnapshotStores stores;
+    private final MemberStores stores;
     private final ReplicatedState<?, ?> replica;
     private final ResettableStateMachine<?, ?> machine;
     private final DeferredRaftNodeReference node;
@@ -53,7 +53,7 @@ final class RaftNodeRunner {
     RaftNodeRunner(
             MemberConfiguration<?, ?, ?> settings,
             ProcessWideServices context,
-            MemberLogAndSnapshotStores stores,
+            MemberStores stores,
             ReplicatedState<?, ?> replica,
             ResettableStateMachine<?, ?> machine,
             DeferredRaftNodeReference node,
@@ -113,7 +113,7 @@ final class RaftNodeRunner {
     @SuppressWarnings("ReferenceEquality") // Exceptions are compared by identity on purpose.
     private void onFailure(Throwable cause) {
         if (cause instanceof RestoreException
-                && cause.getCause() instanceof OutboxAndTimerStateHandler.MismatchException mismatch) {
+                && cause.getCause() instanceof EffectStateHandler.MismatchException mismatch) {
             lifecycle.fail(mismatch);
             return;
         }
@@ -185,7 +185,7 @@ final class RaftNodeRunner {
     synchronized List<Entry> read(long low, long high, long maxBytes) throws StorageException {
         return log == null
                 ? List.of()
-                : replica.skips().flaggedFor(0, log.read(MemberLogAndSnapshotStores.GROUP, low, high, maxBytes));
+                : replica.skips().flaggedFor(0, log.read(MemberStores.GROUP, low, high, maxBytes));
     }
 
     /**

@@ -8,8 +8,8 @@ import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.MemberLifecycle;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
-import dev.coracle.internal.state.OutboxAndTimerStateHandler;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.state.EffectStateHandler;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.internal.world.BlockingWaitUtils;
 import dev.coracle.node.Failure;
@@ -45,7 +45,7 @@ public final class RaftNodeStarter {
 
     private final MemberLifecycle lifecycle;
     private final World.Worker worker;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
     private final World.Threads threads;
 
     /** Completes when the applier has restored the newest snapshot, if there is one. */
@@ -59,7 +59,7 @@ public final class RaftNodeStarter {
             BooleanSupplier fitsLog,
             MemberLifecycle lifecycle,
             World.Worker worker,
-            MemberClockAndTimeouts timing,
+            MemberTiming timing,
             World.Threads threads) {
         this.runner = runner;
         this.node = node;
@@ -160,7 +160,7 @@ public final class RaftNodeStarter {
         if (reason.cause() instanceof RestoreException failure) {
             throw new StartException(StartException.Kind.CONTRADICTION, reason.text(), failure.getCause());
         }
-        if (reason.cause() instanceof OutboxAndTimerStateHandler.MismatchException mismatch) {
+        if (reason.cause() instanceof EffectStateHandler.MismatchException mismatch) {
             throw new StartException(StartException.Kind.CONTRADICTION, reason.text(), mismatch);
         }
         if (reason.cause() instanceof StorageException storage) {

@@ -14,7 +14,7 @@ import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.RelayedRequest;
 import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.node.Reply;
@@ -40,7 +40,7 @@ public final class AddressAnnouncer {
     private final LeaderRequestRouter route;
     private final Caller caller;
     private final World.Worker worker;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
 
     private final AtomicBoolean announcing = new AtomicBoolean();
 
@@ -52,7 +52,7 @@ public final class AddressAnnouncer {
             LeaderRequestRouter route,
             Caller caller,
             World.Worker worker,
-            MemberClockAndTimeouts timing) {
+            MemberTiming timing) {
         this.node = node;
         this.replica = replica;
         this.directory = directory;

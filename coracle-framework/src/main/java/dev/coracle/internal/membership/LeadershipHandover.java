@@ -6,7 +6,7 @@ import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
@@ -23,14 +23,14 @@ public final class LeadershipHandover {
     private final ReplicatedState<?, ?> replica;
     private final Supplier<@Nullable LeaderTaskContext> context;
     private final MemberLogger log;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
 
     public LeadershipHandover(
             DeferredRaftNodeReference node,
             ReplicatedState<?, ?> replica,
             Supplier<@Nullable LeaderTaskContext> context,
             MemberLogger log,
-            MemberClockAndTimeouts timing) {
+            MemberTiming timing) {
         this.node = node;
         this.replica = replica;
         this.context = context;

@@ -13,7 +13,7 @@ import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
@@ -41,7 +41,7 @@ public final class LearnerPromoter {
     private final LeaderRequestRouter route;
     private final MemberLifecycle lifecycle;
     private final World.Worker worker;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
     private final GroupStorage storage;
     private final GroupAddressBook contacts;
     private final MemberLogger log;
@@ -63,7 +63,7 @@ public final class LearnerPromoter {
             LeaderRequestRouter route,
             MemberLifecycle lifecycle,
             World.Worker worker,
-            MemberClockAndTimeouts timing,
+            MemberTiming timing,
             GroupStorage storage,
             GroupAddressBook contacts,
             MemberLogger log,

@@ -25,7 +25,7 @@ public final class LogBasedMembershipProtocol implements RootGroupMembershipProt
     private final LearnerPromoter promotion;
     private final PeerAddressRediscovery search;
     private final MovedMemberAddressFinder movedSearch;
-    private final MemberRemovalHandler departure;
+    private final MemberRemovalHandler removal;
     private final boolean learner;
 
     /**
@@ -42,7 +42,7 @@ public final class LogBasedMembershipProtocol implements RootGroupMembershipProt
             LearnerPromoter promotion,
             PeerAddressRediscovery search,
             MovedMemberAddressFinder movedSearch,
-            MemberRemovalHandler departure,
+            MemberRemovalHandler removal,
             boolean learner,
             boolean host) {
         this.replica = replica;
@@ -51,7 +51,7 @@ public final class LogBasedMembershipProtocol implements RootGroupMembershipProt
         this.promotion = promotion;
         this.search = search;
         this.movedSearch = movedSearch;
-        this.departure = departure;
+        this.removal = removal;
         this.learner = learner;
         this.host = host;
     }
@@ -147,6 +147,6 @@ public final class LogBasedMembershipProtocol implements RootGroupMembershipProt
 
     @Override
     public void removalApplied() {
-        departure.stopAsRemoved("the cluster removed it");
+        removal.stopAsRemoved("the cluster removed it");
     }
 }

@@ -10,7 +10,7 @@ import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;
@@ -24,7 +24,7 @@ public final class MemberRemovalHandler {
     private final LeaderRequestRouter route;
     private final World.Worker worker;
     private final RetryAndDeadlineScheduler timer;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
 
     /** Whether the application has asked this member to leave. */
     private volatile boolean leaving;
@@ -36,7 +36,7 @@ public final class MemberRemovalHandler {
             LeaderRequestRouter route,
             World.Worker worker,
             RetryAndDeadlineScheduler timer,
-            MemberClockAndTimeouts timing) {
+            MemberTiming timing) {
         this.id = id;
         this.storage = storage;
         this.lifecycle = lifecycle;

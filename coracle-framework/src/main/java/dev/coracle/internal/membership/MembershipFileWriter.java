@@ -10,7 +10,7 @@ import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.local.MemberLifecycle;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.node.StorageException;
@@ -30,7 +30,7 @@ public final class MembershipFileWriter {
     private final MemberAddressTracker contacts;
     private final MemberLifecycle lifecycle;
     private final World.Worker worker;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
 
     private final AtomicBoolean persisting = new AtomicBoolean();
 
@@ -46,7 +46,7 @@ public final class MembershipFileWriter {
             MemberAddressTracker contacts,
             MemberLifecycle lifecycle,
             World.Worker worker,
-            MemberClockAndTimeouts timing) {
+            MemberTiming timing) {
         this.node = node;
         this.replica = replica;
         this.directory = directory;

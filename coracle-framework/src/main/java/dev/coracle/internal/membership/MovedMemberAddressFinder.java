@@ -6,7 +6,7 @@ import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.raft.RawNode;
@@ -32,7 +32,7 @@ public final class MovedMemberAddressFinder {
     private final MemberAddressTracker contacts;
     private final LeaderRequestRouter route;
     private final World.Worker worker;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
 
     /**
      * The addresses given at startup that the log does not assign to any member. Accessed only by the worker thread.
@@ -45,7 +45,7 @@ public final class MovedMemberAddressFinder {
             MemberAddressTracker contacts,
             LeaderRequestRouter route,
             World.Worker worker,
-            MemberClockAndTimeouts timing,
+            MemberTiming timing,
             List<String> configuredAddresses) {
         this.node = node;
         this.replica = replica;

@@ -10,7 +10,7 @@ import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.local.MembershipAndLeaderTracker;
 import dev.coracle.internal.rpc.StaggeredFailoverCaller;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.raft.RawNode;
 import java.util.ArrayList;
@@ -48,10 +48,10 @@ public final class PeerAddressRediscovery {
     private final DataDirectory directory;
     private final MemberAddressTracker contacts;
     private final MembershipAndLeaderTracker view;
-    private final MemberRemovalHandler departure;
+    private final MemberRemovalHandler removal;
     private final AddressAnnouncer announcer;
     private final World.Worker worker;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
 
     /**
      * The member addresses that were configured for this start. They may differ from the addresses stored in the data
@@ -78,17 +78,17 @@ public final class PeerAddressRediscovery {
             DataDirectory directory,
             MemberAddressTracker contacts,
             MembershipAndLeaderTracker view,
-            MemberRemovalHandler departure,
+            MemberRemovalHandler removal,
             AddressAnnouncer announcer,
             World.Worker worker,
-            MemberClockAndTimeouts timing,
+            MemberTiming timing,
             List<String> configuredAddresses) {
         this.node = node;
         this.replica = replica;
         this.directory = directory;
         this.contacts = contacts;
         this.view = view;
-        this.departure = departure;
+        this.removal = removal;
         this.announcer = announcer;
         this.worker = worker;
         this.timing = timing;
@@ -189,7 +189,7 @@ public final class PeerAddressRediscovery {
         announcing.set(false);
         String text = failure == null ? "" : String.valueOf(failure.getMessage());
         if (ProtocolErrorPhrase.NO_MEMBER.ends(text, MemberIds.nameOf(node.id()))) {
-            departure.stopAsUnknown(text);
+            removal.stopAsUnknown(text);
         }
     }
 }

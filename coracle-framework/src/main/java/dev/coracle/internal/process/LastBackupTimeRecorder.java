@@ -14,7 +14,7 @@ import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.StorageException;
 import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.time.Duration;
@@ -48,7 +48,7 @@ final class LastBackupTimeRecorder implements LastBackupTracker {
     private final Caller caller;
     private final World.Worker worker;
     private final RetryAndDeadlineScheduler timer;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
 
     // The following fields are guarded by this object's lock.
     private long knownMillis;
@@ -65,7 +65,7 @@ final class LastBackupTimeRecorder implements LastBackupTracker {
             Caller caller,
             World.Worker worker,
             RetryAndDeadlineScheduler timer,
-            MemberClockAndTimeouts timing) {
+            MemberTiming timing) {
         this.directory = directory;
         this.members = members;
         this.caller = caller;

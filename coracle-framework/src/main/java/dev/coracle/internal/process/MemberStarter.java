@@ -18,8 +18,8 @@ import dev.coracle.internal.local.MembershipAndLeaderTracker;
 import dev.coracle.internal.member.RaftNodeStarter;
 import dev.coracle.internal.membership.JoinTask;
 import dev.coracle.internal.membership.RootGroupMembershipProtocol;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.world.BlockingWaitUtils;
 import dev.coracle.node.StorageException;
 import java.util.List;
@@ -47,7 +47,7 @@ final class MemberStarter {
     private final MemberLifecycle lifecycle;
     private final Caller caller;
     private final World.Worker worker;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
     private final World.Threads threads;
     private final DataDirectory directory;
     private final Runnable onNodeStarted;
@@ -61,7 +61,7 @@ final class MemberStarter {
             MemberLifecycle lifecycle,
             Caller caller,
             World.Worker worker,
-            MemberClockAndTimeouts timing,
+            MemberTiming timing,
             World.Threads threads,
             DataDirectory directory,
             Runnable onNodeStarted) {

@@ -19,7 +19,7 @@ final class MembershipObserver {
     private final DeferredNetworkReference network;
     private final RootGroupMembershipProtocol protocol;
     private final MembershipFileWriter recorder;
-    private final DataDirectoryDowngradeGuard floor;
+    private final DataDirectoryDowngradeGuard downgradeGuard;
     private final GroupStateChangeDispatcher group;
 
     /** The last applied membership. */
@@ -31,19 +31,19 @@ final class MembershipObserver {
             DeferredNetworkReference network,
             RootGroupMembershipProtocol protocol,
             MembershipFileWriter recorder,
-            DataDirectoryDowngradeGuard floor,
+            DataDirectoryDowngradeGuard downgradeGuard,
             GroupStateChangeDispatcher group) {
         this.id = id;
         this.contacts = contacts;
         this.network = network;
         this.protocol = protocol;
         this.recorder = recorder;
-        this.floor = floor;
+        this.downgradeGuard = downgradeGuard;
         this.group = group;
     }
 
     void onMembership(Membership current) {
-        floor.onRequired(current.table().required());
+        downgradeGuard.onRequired(current.table().required());
         MemberTable before = last.table();
         last = current;
 

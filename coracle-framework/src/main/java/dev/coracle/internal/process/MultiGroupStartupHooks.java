@@ -4,8 +4,8 @@ import dev.coracle.StartException;
 import dev.coracle.StateMachine;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.DeferredNetworkReference;
-import dev.coracle.internal.local.MemberLogAndSnapshotStores;
-import dev.coracle.internal.member.MemberThreadsAndListeners;
+import dev.coracle.internal.local.MemberStores;
+import dev.coracle.internal.member.MemberResources;
 import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.membership.ReservedIdMembershipPolicy;
 import dev.coracle.internal.request.MembershipChangePolicy;
@@ -26,7 +26,7 @@ public interface MultiGroupStartupHooks {
      * Returns the log and snapshot stores that the root group should use on a multi-group host. Returns null for a
      * standalone member, which uses the default stores in its data directory.
      */
-    default @Nullable MemberLogAndSnapshotStores rootStores(StateMachine<?, ?> machine) {
+    default @Nullable MemberStores rootStores(StateMachine<?, ?> machine) {
         return null;
     }
 
@@ -44,7 +44,7 @@ public interface MultiGroupStartupHooks {
      */
     default void assemble(
             RaftMemberComponents<?, ?, ?> root,
-            MemberThreadsAndListeners resources,
+            MemberResources resources,
             DataDirectory directory,
             DeferredNetworkReference network)
             throws StartException, StorageException {}

@@ -21,7 +21,7 @@ final class PeerConnectionObserver implements TransportListener {
     private final CopiedDirectoryDetector copies;
     private final MemberVersionTracker versions;
     private final DuplicateClusterDetector founderCheck;
-    private final MemberRemovalHandler departure;
+    private final MemberRemovalHandler removal;
     private final MemberLifecycle lifecycle;
     private final World.Worker worker;
 
@@ -31,7 +31,7 @@ final class PeerConnectionObserver implements TransportListener {
             CopiedDirectoryDetector copies,
             MemberVersionTracker versions,
             DuplicateClusterDetector founderCheck,
-            MemberRemovalHandler departure,
+            MemberRemovalHandler removal,
             MemberLifecycle lifecycle,
             World.Worker worker) {
         this.replica = replica;
@@ -39,7 +39,7 @@ final class PeerConnectionObserver implements TransportListener {
         this.copies = copies;
         this.versions = versions;
         this.founderCheck = founderCheck;
-        this.departure = departure;
+        this.removal = removal;
         this.lifecycle = lifecycle;
         this.worker = worker;
     }
@@ -71,7 +71,7 @@ final class PeerConnectionObserver implements TransportListener {
         if (code == RefusalCode.REMOVED) {
             worker.execute(() -> {
                 if (!replica.membership().table().removed().contains(peer)) {
-                    departure.stopAsRemoved(MemberIds.nameOf(peer) + " says: " + text);
+                    removal.stopAsRemoved(MemberIds.nameOf(peer) + " says: " + text);
                 }
             });
         } else if (code == RefusalCode.COPY || code == RefusalCode.RUNS_ELSEWHERE) {

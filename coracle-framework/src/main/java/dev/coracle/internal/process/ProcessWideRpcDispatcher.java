@@ -22,7 +22,7 @@ import java.nio.charset.StandardCharsets;
 final class ProcessWideRpcDispatcher implements CallHandler {
     private final GroupRpcDispatcher group;
     private final MemberConnectionAdmission admission;
-    private final DataDirectoryDowngradeGuard floor;
+    private final DataDirectoryDowngradeGuard downgradeGuard;
     private final BackupSender backups;
     private final LastBackupTimeRecorder lastBackup;
     private final World.Worker worker;
@@ -32,7 +32,7 @@ final class ProcessWideRpcDispatcher implements CallHandler {
     ProcessWideRpcDispatcher(
             GroupRpcDispatcher group,
             MemberConnectionAdmission admission,
-            DataDirectoryDowngradeGuard floor,
+            DataDirectoryDowngradeGuard downgradeGuard,
             BackupSender backups,
             LastBackupTimeRecorder lastBackup,
             World.Worker worker,
@@ -40,7 +40,7 @@ final class ProcessWideRpcDispatcher implements CallHandler {
             DataDirectory directory) {
         this.group = group;
         this.admission = admission;
-        this.floor = floor;
+        this.downgradeGuard = downgradeGuard;
         this.backups = backups;
         this.lastBackup = lastBackup;
         this.worker = worker;
@@ -76,7 +76,7 @@ final class ProcessWideRpcDispatcher implements CallHandler {
                             ClusterIdentityFile.dialectText(directory.member().dialect())
                                     .getBytes(StandardCharsets.UTF_8));
                 case PRESENCE -> admission.tellPresence(responder);
-                case VERSION -> floor.handle(new ByteReader(request), responder);
+                case VERSION -> downgradeGuard.handle(new ByteReader(request), responder);
                 case CONFIRM_IDENTITY -> {
                     RemoteMemberIdentity identity = RemoteMemberIdentity.read(new ByteReader(request));
                     worker.execute(() -> admission.confirm(identity, responder));

@@ -11,7 +11,7 @@ import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.VerifiedLogRangeFile;
 import dev.coracle.internal.effects.state.ChecksumVerificationProgressFile;
 import dev.coracle.internal.local.GroupStorage;
-import dev.coracle.internal.local.MemberLogAndSnapshotStores;
+import dev.coracle.internal.local.MemberStores;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.SkippedEntryMarkerFiles;
 import dev.coracle.node.LogStore;
@@ -46,27 +46,26 @@ record RootGroupStorage(
     private static final long MAX_BYTES = 1L << 50;
 
     @Override
-    public MemberLogAndSnapshotStores open(StateMachine<?, ?> machine, DiskStateMachineLifecycle.MemberServices member)
+    public MemberStores open(StateMachine<?, ?> machine, DiskStateMachineLifecycle.MemberServices member)
             throws StorageException {
-        MemberLogAndSnapshotStores shared = hosting.rootStores(machine);
+        MemberStores shared = hosting.rootStores(machine);
         if (shared != null) {
             return shared;
         }
         if (settings.inMemory) {
             MemorySnapshotStore snapshots = new MemorySnapshotStore();
             long bytes = MEMORY_CAPACITY_FACTOR * (Math.min(settings.snapshotBytes, MAX_BYTES) + IN_FLIGHT_BYTES);
-            return MemberLogAndSnapshotStores.ofStreams(snapshots, machine, () -> new MemoryLogStore(snapshots, bytes));
+            return MemberStores.ofStreams(snapshots, machine, () -> new MemoryLogStore(snapshots, bytes));
         }
-        FileSnapshotStore snapshots =
-                FileSnapshotStore.open(world.disk(), directory.snapshots(), MemberLogAndSnapshotStores.GROUP);
-        MemberLogAndSnapshotStores.LogOpener log = logOpener(snapshots);
+        FileSnapshotStore snapshots = FileSnapshotStore.open(world.disk(), directory.snapshots(), MemberStores.GROUP);
+        MemberStores.LogOpener log = logOpener(snapshots);
         if (!(settings.applied instanceof DiskStateMachine<?, ?> onDisk)) {
-            return MemberLogAndSnapshotStores.ofStreams(snapshots, machine, log);
+            return MemberStores.ofStreams(snapshots, machine, log);
         }
-        return MemberLogAndSnapshotStores.ofCheckpoints(onDisk, world.disk(), directory.path(), snapshots, log, member);
+        return MemberStores.ofCheckpoints(onDisk, world.disk(), directory.path(), snapshots, log, member);
     }
 
-    private MemberLogAndSnapshotStores.LogOpener logOpener(FileSnapshotStore snapshots) {
+    private MemberStores.LogOpener logOpener(FileSnapshotStore snapshots) {
         LogStoreFactory factory = settings.logStore;
         if (factory == null) {
             WalOptions options = WalOptions.DEFAULTS
@@ -82,7 +81,7 @@ record RootGroupStorage(
     }
 
     @Override
-    public void markRunning(MemberLogAndSnapshotStores stores, long term) throws StorageException {
+    public void markRunning(MemberStores stores, long term) throws StorageException {
         shape.store();
         ClusterIdentityFile.State state = directory.member().state();
         if (state == ClusterIdentityFile.State.NEW) {

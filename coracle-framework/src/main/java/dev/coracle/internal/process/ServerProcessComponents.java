@@ -25,7 +25,7 @@ import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.local.MemberLifecycle;
-import dev.coracle.internal.member.MemberThreadsAndListeners;
+import dev.coracle.internal.member.MemberResources;
 import dev.coracle.internal.member.ProcessWideServices;
 import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.member.RaftNodeStarter;
@@ -49,8 +49,8 @@ import dev.coracle.internal.request.NewMemberCompatibilityCheck;
 import dev.coracle.internal.request.NonCoracleLeaderRequestForwarder;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.settings.CompatibilityVersion;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
@@ -95,11 +95,11 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
     private final MemberLifecycle lifecycle;
     private final World.Worker worker;
     private final RetryAndDeadlineScheduler timer;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
 
     private final DeferredNetworkReference network = new DeferredNetworkReference();
     private final MemberAddressTracker contacts;
-    private final DataDirectoryDowngradeGuard floor;
+    private final DataDirectoryDowngradeGuard downgradeGuard;
     private final MemberVersionTracker versions;
     private final DuplicateClusterDetector founderCheck;
     private final MembershipFileWriter recorder;
@@ -120,7 +120,7 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
             MemberConfiguration<C, R, S> settings, World world, MultiGroupStartupHooks hosting)
             throws StartException, StorageException {
         DataDirectory directory = open(settings, world.disk());
-        MemberThreadsAndListeners resources = newResources(settings, world, directory, hosting);
+        MemberResources resources = newResources(settings, world, directory, hosting);
         boolean started = false;
         try {
             long deadlineNanos = world.clock().nanoTime() + settings.startTimeoutNanos();
@@ -172,7 +172,7 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
      * Creates the threads and listeners of the process's first Raft group (the root group). Closing the returned object
      * unlocks the data directory.
      */
-    private static MemberThreadsAndListeners newResources(
+    private static MemberResources newResources(
             MemberConfiguration<?, ?, ?> settings,
             World world,
             DataDirectory directory,
@@ -180,7 +180,7 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
         try {
             CallbackDispatcher callbacks = new CallbackDispatcher(world.threads(), settings.callbackExecutor);
             String name = String.valueOf(directory.path().getFileName());
-            return new MemberThreadsAndListeners(settings, world.threads(), world.clock(), callbacks, name, () -> {
+            return new MemberResources(settings, world.threads(), world.clock(), callbacks, name, () -> {
                 try {
                     hosting.closeFiles();
                 } finally {
@@ -196,7 +196,7 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
     private ServerProcessComponents(
             MemberConfiguration<C, R, S> settings,
             World world,
-            MemberThreadsAndListeners resources,
+            MemberResources resources,
             DataDirectory directory,
             CodecSchemaFile shape,
             MemberCertificateChecker certificate,
@@ -222,7 +222,8 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
                 id -> raftify == null ? directory.member().peers().get(id) : raftify.addressOf(id);
         contacts = new MemberAddressTracker(node, this::membership, directory, hints, network, worker, timing);
         MemberVersionRpc versionCall = new MemberVersionRpc(network, timer, timing);
-        floor = new DataDirectoryDowngradeGuard(settings.version(), directory, this::membership, versionCall, worker);
+        downgradeGuard =
+                new DataDirectoryDowngradeGuard(settings.version(), directory, this::membership, versionCall, worker);
         versions = new MemberVersionTracker(
                 settings, node, this::membership, directory, contacts, versionCall, worker, timer, timing);
         founderCheck = new DuplicateClusterDetector(
@@ -235,7 +236,7 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
                 : new ProcessWideServices.DialectRules(raftify, new RaftifyMembershipPolicy(), forwarder);
         GroupStorage storage = new RootGroupStorage(settings, world, directory, shape, hosting);
         ProcessWideServices context = new RootContext(
-                identity, dialect, storage, new ClusterMinimumVersionRaiser(floor, versionCall, timing));
+                identity, dialect, storage, new ClusterMinimumVersionRaiser(downgradeGuard, versionCall, timing));
         root = new RaftMemberComponents<>(settings, resources, node, context);
 
         recorder = new MembershipFileWriter(node, root.replica(), directory, contacts, lifecycle, worker, timing);
@@ -327,8 +328,8 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
         bound.tellStarts(directory.recordStart(startNonce));
 
         ReplicatedState<C, R> replica = root.replica();
-        MembershipObserver observer =
-                new MembershipObserver(node.id(), contacts, network, protocol, recorder, floor, root.observer());
+        MembershipObserver observer = new MembershipObserver(
+                node.id(), contacts, network, protocol, recorder, downgradeGuard, root.observer());
         replica.begin(
                 settings.isHost()
                         ? Membership.requiring(CompatibilityVersion.ofHosts(false))
@@ -380,7 +381,7 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
                 new PeerConnectionObserver(
                         replica, contacts, copies, versions, founderCheck, root.departure(), lifecycle, worker),
                 hosting.calls(new ProcessWideRpcDispatcher(
-                        root.calls(), admission, floor, backups, lastBackup, worker, settings, directory)),
+                        root.calls(), admission, downgradeGuard, backups, lastBackup, worker, settings, directory)),
                 settings.isHost()
                         ? null
                         : new RaftifyGrpcRequestHandler<>(
@@ -499,7 +500,7 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
 
         @Override
         public NewMemberCompatibilityCheck newcomers() {
-            return floor;
+            return downgradeGuard;
         }
 
         @Override

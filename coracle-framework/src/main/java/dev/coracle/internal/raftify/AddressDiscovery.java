@@ -8,7 +8,7 @@ import dev.coracle.internal.local.DeferredNetworkReference;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.local.MembershipAndLeaderTracker;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.ReplicatedState;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +33,7 @@ public final class AddressDiscovery {
     private final RaftifyLibraryLogFormat format;
     private final DeferredNetworkReference network;
     private final World.Worker worker;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
 
     private final AtomicBoolean querying = new AtomicBoolean();
 
@@ -46,7 +46,7 @@ public final class AddressDiscovery {
             RaftifyLibraryLogFormat format,
             DeferredNetworkReference network,
             World.Worker worker,
-            MemberClockAndTimeouts timing) {
+            MemberTiming timing) {
         this.node = node;
         this.replica = replica;
         this.directory = directory;

@@ -37,7 +37,7 @@ public final class MemberRemovalDetector {
     private final DeferredRaftNodeReference node;
     private final ReplicatedState<?, ?> replica;
     private final MemberAddressTracker contacts;
-    private final MemberRemovalHandler departure;
+    private final MemberRemovalHandler removal;
     private final World.Worker worker;
     private final Caller caller;
     private final long electionNanos;
@@ -49,14 +49,14 @@ public final class MemberRemovalDetector {
             DeferredRaftNodeReference node,
             ReplicatedState<?, ?> replica,
             MemberAddressTracker contacts,
-            MemberRemovalHandler departure,
+            MemberRemovalHandler removal,
             World.Worker worker,
             Caller caller,
             long electionNanos) {
         this.node = node;
         this.replica = replica;
         this.contacts = contacts;
-        this.departure = departure;
+        this.removal = removal;
         this.worker = worker;
         this.caller = caller;
         this.electionNanos = electionNanos;
@@ -99,11 +99,10 @@ public final class MemberRemovalDetector {
                     long omitting =
                             responses.stream().filter(CompletableFuture::join).count();
                     if (required > 0 && omitting >= required && node.leader() == RawNode.NONE) {
-                        departure.stopAsUnknown(
-                                "it has had no leader for a while, and " + omitting + " of the " + others
-                                        + " other voters do not know it. If it is still a member, and they are raftify nodes"
-                                        + " that were restarted without it in their peer list, add it with SetPeers"
-                                        + " and restart it");
+                        removal.stopAsUnknown("it has had no leader for a while, and " + omitting + " of the " + others
+                                + " other voters do not know it. If it is still a member, and they are raftify nodes"
+                                + " that were restarted without it in their peer list, add it with SetPeers"
+                                + " and restart it");
                     }
                 });
     }

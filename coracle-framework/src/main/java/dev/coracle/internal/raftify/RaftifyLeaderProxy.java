@@ -25,7 +25,7 @@ import dev.coracle.internal.membership.TransferLeadershipTask;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.rpc.RpcClientUtils;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -67,7 +67,7 @@ public final class RaftifyLeaderProxy {
     private final DataDirectory directory;
     private final MemberAddressTracker contacts;
     private final RetryAndDeadlineScheduler timer;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
     private final RaftifyLibraryLogFormat format;
     private final long id;
     private final RaftServiceClient client;
@@ -78,7 +78,7 @@ public final class RaftifyLeaderProxy {
             DataDirectory directory,
             MemberAddressTracker contacts,
             RetryAndDeadlineScheduler timer,
-            MemberClockAndTimeouts timing,
+            MemberTiming timing,
             RaftifyLibraryLogFormat format,
             long id,
             RaftServiceClient client) {

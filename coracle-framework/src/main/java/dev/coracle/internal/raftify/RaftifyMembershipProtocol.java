@@ -15,7 +15,7 @@ import dev.coracle.internal.membership.MemberRemovalHandler;
 import dev.coracle.internal.membership.MembershipFileWriter;
 import dev.coracle.internal.membership.RootGroupMembershipProtocol;
 import dev.coracle.internal.settings.CompatibilityVersion;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.ReplicatedState;
@@ -37,14 +37,14 @@ public final class RaftifyMembershipProtocol implements RootGroupMembershipProto
     private final ReplicatedState<?, ?> replica;
     private final DataDirectory directory;
     private final LearnerPromoter promotion;
-    private final MemberRemovalHandler departure;
+    private final MemberRemovalHandler removal;
     private final MembershipFileWriter recorder;
     private final AddressDiscovery discovery;
     private final MemberRemovalDetector removalDetector;
     private final RaftifyLeaderRequestForwarder forwarder;
     private final Caller caller;
     private final World.Worker worker;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
     private final RaftifyLibraryLogFormat format;
 
     public RaftifyMembershipProtocol(
@@ -52,20 +52,20 @@ public final class RaftifyMembershipProtocol implements RootGroupMembershipProto
             ReplicatedState<?, ?> replica,
             DataDirectory directory,
             LearnerPromoter promotion,
-            MemberRemovalHandler departure,
+            MemberRemovalHandler removal,
             MembershipFileWriter recorder,
             AddressDiscovery discovery,
             MemberRemovalDetector removalDetector,
             RaftifyLeaderRequestForwarder forwarder,
             Caller caller,
             World.Worker worker,
-            MemberClockAndTimeouts timing,
+            MemberTiming timing,
             RaftifyLibraryLogFormat format) {
         this.node = node;
         this.replica = replica;
         this.directory = directory;
         this.promotion = promotion;
-        this.departure = departure;
+        this.removal = removal;
         this.recorder = recorder;
         this.discovery = discovery;
         this.removalDetector = removalDetector;
@@ -167,7 +167,7 @@ public final class RaftifyMembershipProtocol implements RootGroupMembershipProto
     @Override
     public void removalApplied() {
         if (node.leader() == RawNode.NONE || node.hasStopped()) {
-            departure.stopAsRemoved("the cluster removed it");
+            removal.stopAsRemoved("the cluster removed it");
             return;
         }
         worker.schedule(

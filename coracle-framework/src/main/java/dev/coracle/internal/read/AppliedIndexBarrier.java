@@ -10,7 +10,7 @@ import dev.coracle.internal.local.MembershipAndLeaderTracker;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.RawNode;
@@ -27,7 +27,7 @@ final class AppliedIndexBarrier {
     private final DeferredRaftNodeReference node;
     private final MembershipAndLeaderTracker view;
     private final Caller caller;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
     private final long index;
     private final long deadlineNanos;
     private final Reply<VoidResult> reply;
@@ -37,7 +37,7 @@ final class AppliedIndexBarrier {
             DeferredRaftNodeReference node,
             MembershipAndLeaderTracker view,
             Caller caller,
-            MemberClockAndTimeouts timing,
+            MemberTiming timing,
             long index,
             long deadlineNanos,
             Reply<VoidResult> reply) {

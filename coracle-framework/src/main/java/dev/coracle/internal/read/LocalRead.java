@@ -14,32 +14,32 @@ final class LocalRead<S, T extends @Nullable Object> implements Reply<Long>, Req
     private final S machine;
     private final Function<? super S, ? extends T> query;
     private final long deadlineNanos;
-    private final RequestDeadlineWatchdog overruns;
+    private final RequestDeadlineWatchdog watchdog;
     private final PendingRequestTracker.Request<T> pending;
 
     LocalRead(
             S machine,
             Function<? super S, ? extends T> query,
             long deadlineNanos,
-            RequestDeadlineWatchdog overruns,
+            RequestDeadlineWatchdog watchdog,
             PendingRequestTracker.Request<T> pending) {
         this.machine = machine;
         this.query = query;
         this.deadlineNanos = deadlineNanos;
-        this.overruns = overruns;
+        this.watchdog = watchdog;
         this.pending = pending;
     }
 
     @Override
     public void done(Long index) {
-        overruns.enter(this);
+        watchdog.enter(this);
         try {
             T result = ApplicationCodeInvoker.call(query, machine);
-            if (overruns.exit(this)) {
+            if (watchdog.exit(this)) {
                 pending.done(result);
             }
         } catch (ApplicationCodeInvoker.FailedException e) {
-            if (overruns.exit(this)) {
+            if (watchdog.exit(this)) {
                 pending.threw(e);
             }
         }

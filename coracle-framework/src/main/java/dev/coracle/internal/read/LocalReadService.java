@@ -10,7 +10,7 @@ import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.MembershipAndLeaderTracker;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
@@ -39,7 +39,7 @@ public final class LocalReadService<S> {
     private final MembershipAndLeaderTracker view;
     private final Caller caller;
     private final RetryAndDeadlineScheduler timer;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
 
     public LocalReadService(
             S machine,
@@ -48,7 +48,7 @@ public final class LocalReadService<S> {
             MembershipAndLeaderTracker view,
             Caller caller,
             RetryAndDeadlineScheduler timer,
-            MemberClockAndTimeouts timing) {
+            MemberTiming timing) {
         this.machine = machine;
         this.node = node;
         this.requests = requests;

@@ -11,7 +11,7 @@ public abstract class LeaderRequestRouter {
 
     // Leaking "this" is safe, because the watchdog's constructor only stores the reference.
     @SuppressWarnings("this-escape")
-    private final RequestDeadlineWatchdog overruns = new RequestDeadlineWatchdog(this);
+    private final RequestDeadlineWatchdog watchdog = new RequestDeadlineWatchdog(this);
 
     protected LeaderRequestRouter(RequestRetryQueue parked) {
         this.parked = parked;
@@ -49,7 +49,7 @@ public abstract class LeaderRequestRouter {
     public abstract <T extends @Nullable Object> void send(RetryingRequest<T> attempt, long leftNanos);
 
     public final RequestDeadlineWatchdog overruns() {
-        return overruns;
+        return watchdog;
     }
 
     public final RequestRetryQueue parked() {

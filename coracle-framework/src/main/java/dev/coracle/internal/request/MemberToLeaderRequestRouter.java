@@ -3,7 +3,7 @@ package dev.coracle.internal.request;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.rpc.RpcClientUtils;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
 import java.util.concurrent.CompletableFuture;
@@ -17,7 +17,7 @@ public final class MemberToLeaderRequestRouter extends LeaderRequestRouter {
     private final Supplier<@Nullable LeaderTaskContext> context;
     private final NonCoracleLeaderRequestForwarder foreign;
     private final RetryAndDeadlineScheduler timer;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
     private final Executor codecs;
     private final ResultDecoder results;
 
@@ -26,7 +26,7 @@ public final class MemberToLeaderRequestRouter extends LeaderRequestRouter {
             Supplier<@Nullable LeaderTaskContext> context,
             NonCoracleLeaderRequestForwarder foreign,
             RetryAndDeadlineScheduler timer,
-            MemberClockAndTimeouts timing,
+            MemberTiming timing,
             Executor codecs,
             ResultDecoder results) {
         super(new RequestRetryQueue());

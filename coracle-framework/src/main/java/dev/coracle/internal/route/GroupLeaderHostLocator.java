@@ -124,9 +124,10 @@ public abstract class GroupLeaderHostLocator implements LeaderLocator {
     }
 
     /** Chooses the host for a request, given the group's replicas. See {@link #locate}. */
-    protected final @Nullable RequestDestination choose(RetryingRequest<?> attempt, long nowNanos, GroupMetadata row) {
+    protected final @Nullable RequestDestination choose(
+            RetryingRequest<?> attempt, long nowNanos, GroupMetadata group) {
         long leader = leader();
-        long host = isUp(leader, nowNanos) ? leader : otherHost(row.replicas(), nowNanos);
+        long host = isUp(leader, nowNanos) ? leader : otherHost(group.replicas(), nowNanos);
         MonitoredPeer peer = peer(host);
         if (peer == null) {
             park(attempt, "none of its hosts can be reached: " + noLeaderReason);
@@ -148,13 +149,13 @@ public abstract class GroupLeaderHostLocator implements LeaderLocator {
         // query hangs. Let a follower forward the query only if this process cannot reach the leader, and a replica has
         // recently confirmed who the leader is.
         boolean direct = attempt.task().isRepeatedAsQuery() && (host == leader || !isVouched(leader, nowNanos));
-        return toHost(host, peer, row, !direct && mayRelay(row.replicas(), nowNanos));
+        return toHost(host, peer, group, !direct && mayRelay(group.replicas(), nowNanos));
     }
 
-    protected final RequestDestination toHost(long host, MonitoredPeer peer, GroupMetadata row, boolean relays) {
+    protected final RequestDestination toHost(long host, MonitoredPeer peer, GroupMetadata group, boolean relays) {
         RequestTargetMember target = targets.get(host);
-        if (target == null || !target.peer.equals(peer) || target.clusterId != row.clusterId()) {
-            target = new RequestTargetMember(sender, peer, caller(peer), row.clusterId());
+        if (target == null || !target.peer.equals(peer) || target.clusterId != group.clusterId()) {
+            target = new RequestTargetMember(sender, peer, caller(peer), group.clusterId());
             targets.put(host, target);
         }
         long leader = leader();

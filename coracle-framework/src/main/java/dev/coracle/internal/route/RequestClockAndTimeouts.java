@@ -2,7 +2,7 @@ package dev.coracle.internal.route;
 
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import java.util.concurrent.Executor;
@@ -37,7 +37,7 @@ public record RequestClockAndTimeouts(
     public static RequestClockAndTimeouts of(
             DeferredRaftNodeReference node,
             RetryAndDeadlineScheduler timer,
-            MemberClockAndTimeouts timing,
+            MemberTiming timing,
             boolean repeatsLostQueries,
             Executor codecs) {
         return new RequestClockAndTimeouts(

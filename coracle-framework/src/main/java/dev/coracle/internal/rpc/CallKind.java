@@ -207,7 +207,7 @@ public enum CallKind {
     /** Waits until a group's leader has confirmed its leadership. */
     AWAIT_LEADER(100, Role.MEMBER, Purpose.OPERATION),
 
-    /** Queries the state of a group's pending events, messages and timers. See {@code OutboxAndTimerQueryTask}. */
+    /** Queries the state of a group's pending events, messages and timers. See {@code EffectQueryTask}. */
     INQUIRE_EFFECTS(110, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /**

@@ -136,7 +136,7 @@ public sealed interface EntryEnvelope {
     }
 
     /**
-     * An entry that concerns events, messages, timers or idempotency keys. The {@link OutboxAndTimerStateHandler}
+     * An entry that concerns events, messages, timers or idempotency keys. The {@link EffectStateHandler}
      * decodes its contents.
      */
     record OfEffects(CompatibilityVersion needed) implements EntryEnvelope {

@@ -110,10 +110,10 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
     private final @Nullable EntryFormatter<C> formatter;
     private final @Nullable Supplier<String> stateText;
     private final LogFormat format;
-    private final ReplicaSizeTracker footprint;
+    private final ReplicaSizeTracker sizeTracker;
     private final boolean olderMembers;
-    private final OutboxAndTimerStateHandler<C, R> effects;
-    private final OutboxAndTimerStateHandler.Commands<R> forEffects = new GuardedCommands();
+    private final EffectStateHandler<C, R> effects;
+    private final EffectStateHandler.Commands<R> forEffects = new GuardedCommands();
     private final LogRetentionHolds logHolds = new LogRetentionHolds();
     private volatile Membership membership = Membership.NONE;
     private Consumer<Membership> onMembership = members -> {};
@@ -140,12 +140,12 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
             @Nullable Supplier<String> stateText,
             LogFormat format,
             boolean olderMembers,
-            OutboxAndTimerStateHandler<C, R> effects) {
+            EffectStateHandler<C, R> effects) {
         this.effects = effects;
         skips = new SkippedLogEntryTracker(effects.log());
         this.machine = machine;
         this.snapshots = snapshots;
-        this.footprint = new ReplicaSizeTracker(snapshots::fileBytes);
+        this.sizeTracker = new ReplicaSizeTracker(snapshots::fileBytes);
         this.commands = format.commandCodec(commands);
         this.encodeResult = results::encode;
         this.formatter = formatter;
@@ -168,7 +168,7 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
     }
 
     public ReplicaSizeTracker footprint() {
-        return footprint;
+        return sizeTracker;
     }
 
     public SkippedLogEntryTracker skips() {
@@ -263,7 +263,7 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
 
     @Override
     public @Nullable Object apply(long index, long term, byte[] data, byte @Nullable [] context) {
-        footprint.beforeEntry(data.length);
+        sizeTracker.beforeEntry(data.length);
         boolean uncertain = sessions.isExpiryUncertain();
         long sessionBytes = sessions.bytes();
         EntryInfo entry = format.entryInfo(index, context);
@@ -414,7 +414,7 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
         }
     }
 
-    private final class GuardedCommands implements OutboxAndTimerStateHandler.Commands<R> {
+    private final class GuardedCommands implements EffectStateHandler.Commands<R> {
         @Override
         public R apply(EntryInfo entry, byte[] command) {
             return ReplicatedState.this.apply(entry, command);
@@ -469,7 +469,7 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
     }
 
     private void changed(long index, MemberTable table, ConfState configuration) {
-        footprint.beforeConfiguration(configuration);
+        sizeTracker.beforeConfiguration(configuration);
         Membership updated = new Membership(index, table, configuration);
         membership = updated;
         onMembership.accept(updated);
@@ -505,7 +505,7 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
         if (stateText != null && LOG.isDebugEnabled()) {
             LOG.debug("a snapshot is taken: {}", ApplicationCodeInvoker.format(stateText));
         }
-        LongConsumer onWritten = footprint.onPin();
+        LongConsumer onWritten = sizeTracker.onPin();
         return new PinnedSnapshot() {
             @Override
             public void writeTo(OutputStream out) throws IOException {
@@ -563,7 +563,7 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
                 head.table().matches(metadata.confState()),
                 "the members of the snapshot at %d do not match its configuration",
                 metadata.index());
-        InputStream body = footprint.onRestore(data);
+        InputStream body = sizeTracker.onRestore(data);
         effects.restore(head.effects() ? restoreProgress.watch(body) : null);
         snapshots.restore(
                 metadata.index(),

@@ -52,13 +52,13 @@ public final class HostStatusRpc {
         public static Content of(
                 long id, List<Member> hosts, List<ReplicaReport> replicas, GroupCatalogueState catalogue) {
             List<Assigned> assigned = new ArrayList<>();
-            for (GroupMetadata row : catalogue.groups().values()) {
-                ReplicaAssignment assignment = row.assignment();
+            for (GroupMetadata group : catalogue.groups().values()) {
+                ReplicaAssignment assignment = group.assignment();
                 if (assignment != null) {
                     assigned.add(new Assigned(
-                            row.name(),
+                            group.name(),
                             assignment.replicas(),
-                            row.replicas().stream().map(ReplicaMetadata::host).toList()));
+                            group.replicas().stream().map(ReplicaMetadata::host).toList()));
                 }
             }
             return new Content(id, hosts, replicas, assigned);

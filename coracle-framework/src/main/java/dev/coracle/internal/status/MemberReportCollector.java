@@ -7,7 +7,7 @@ import dev.coracle.RaftStatus;
 import dev.coracle.World;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.Reply;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,14 +19,14 @@ public final class MemberReportCollector {
     private final Caller caller;
     private final World.Worker worker;
     private final RetryAndDeadlineScheduler timer;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
 
     public MemberReportCollector(
             MemberStatusProvider localStatus,
             Caller caller,
             World.Worker worker,
             RetryAndDeadlineScheduler timer,
-            MemberClockAndTimeouts timing) {
+            MemberTiming timing) {
         this.localStatus = localStatus;
         this.caller = caller;
         this.worker = worker;

@@ -11,7 +11,7 @@ import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.MembershipAndLeaderTracker;
 import dev.coracle.internal.settings.CompatibilityVersion;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.NodeStatus;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
@@ -46,7 +46,7 @@ public final class MemberStatusProvider {
 
     private final Heap heap;
     private final LongSupplier sessionBytes;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
     private final CompatibilityVersion stated;
 
     public MemberStatusProvider(
@@ -63,7 +63,7 @@ public final class MemberStatusProvider {
             Supplier<String> effectsReason,
             Heap heap,
             LongSupplier sessionBytes,
-            MemberClockAndTimeouts timing,
+            MemberTiming timing,
             CompatibilityVersion stated) {
         this.node = node;
         this.view = view;

@@ -6,7 +6,7 @@ import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.RunningCommandTracker;
 import dev.coracle.internal.state.SnapshotCaptureLock;
@@ -47,7 +47,7 @@ public final class LocalStateDigester {
     private final Supplier<Membership> membership;
     private final RunningCommandTracker commands;
     private final World.Worker worker;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
 
     /** The lock that the worker thread holds while it serializes and hashes the captured state. */
     private final ReentrantLock writing = new ReentrantLock();
@@ -70,7 +70,7 @@ public final class LocalStateDigester {
             Supplier<Membership> membership,
             RunningCommandTracker commands,
             World.Worker worker,
-            MemberClockAndTimeouts timing) {
+            MemberTiming timing) {
         this.id = id;
         this.log = log;
         this.pins = pins;

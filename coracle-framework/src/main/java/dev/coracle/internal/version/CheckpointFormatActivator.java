@@ -5,7 +5,7 @@ import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.settings.CompatibilityVersion;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
@@ -24,7 +24,7 @@ public final class CheckpointFormatActivator {
     private final ReplicatedState<?, ?> replica;
     private final CommandVersionGate gate;
     private final World.Worker worker;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
     private final AtomicBoolean explained = new AtomicBoolean();
 
     public CheckpointFormatActivator(
@@ -32,7 +32,7 @@ public final class CheckpointFormatActivator {
             ReplicatedState<?, ?> replica,
             CommandVersionGate gate,
             World.Worker worker,
-            MemberClockAndTimeouts timing) {
+            MemberTiming timing) {
         this.node = node;
         this.replica = replica;
         this.gate = gate;

@@ -6,7 +6,7 @@ import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.settings.CompatibilityVersion;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -47,9 +47,9 @@ public final class ClusterMinimumVersionRaiser implements RaiseMinimumVersionTas
      */
     private static final EntryEnvelope.RecordMember BARRIER = new EntryEnvelope.RecordMember(RawNode.NONE, "", 0);
 
-    private final DataDirectoryDowngradeGuard floor;
+    private final DataDirectoryDowngradeGuard downgradeGuard;
     private final MemberVersionRpc calls;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
 
     /**
      * The attempts in progress to raise the cluster's minimum version. Each target version is mapped to the futures of
@@ -58,8 +58,8 @@ public final class ClusterMinimumVersionRaiser implements RaiseMinimumVersionTas
     private final Map<CompatibilityVersion, List<CompletableFuture<Optional<Failure>>>> running = new HashMap<>();
 
     public ClusterMinimumVersionRaiser(
-            DataDirectoryDowngradeGuard floor, MemberVersionRpc calls, MemberClockAndTimeouts timing) {
-        this.floor = floor;
+            DataDirectoryDowngradeGuard downgradeGuard, MemberVersionRpc calls, MemberTiming timing) {
+        this.downgradeGuard = downgradeGuard;
         this.calls = calls;
         this.timing = timing;
     }
@@ -140,7 +140,7 @@ public final class ClusterMinimumVersionRaiser implements RaiseMinimumVersionTas
         private void askAll(Set<Long> members, CompatibilityVersion newFloor, Runnable next) {
             LongFunction<CompletableFuture<MemberVersionRpc.Answer>> ask =
                     id -> id == local.node().id()
-                            ? floor.raise(newFloor)
+                            ? downgradeGuard.raise(newFloor)
                             : calls.ask(id, local.contacts().addressOf(id), newFloor);
             calls.collect(members, ask, deadlineNanos, answers -> {
                 String obstacles = MemberVersionRpc.obstacles(answers, needed);

@@ -11,7 +11,7 @@ import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.CompatibilityVersion;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.transport.grpc.CallException;
 import java.time.Duration;
 import java.util.Collection;
@@ -84,9 +84,9 @@ public final class MemberVersionRpc {
 
     private final Caller caller;
     private final RetryAndDeadlineScheduler timer;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
 
-    public MemberVersionRpc(Caller caller, RetryAndDeadlineScheduler timer, MemberClockAndTimeouts timing) {
+    public MemberVersionRpc(Caller caller, RetryAndDeadlineScheduler timer, MemberTiming timing) {
         this.caller = caller;
         this.timer = timer;
         this.timing = timing;

@@ -10,8 +10,8 @@ import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.settings.CompatibilityVersion;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
@@ -54,7 +54,7 @@ public final class MemberVersionTracker implements MemberVersionProvider {
     private final MemberVersionRpc calls;
     private final World.Worker worker;
     private final RetryAndDeadlineScheduler timer;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
 
     private final Map<Long, CompatibilityVersion> stated = new ConcurrentHashMap<>();
     private final Map<Long, CompletableFuture<MemberVersionRpc.Answer>> asking = new ConcurrentHashMap<>();
@@ -71,7 +71,7 @@ public final class MemberVersionTracker implements MemberVersionProvider {
             MemberVersionRpc calls,
             World.Worker worker,
             RetryAndDeadlineScheduler timer,
-            MemberClockAndTimeouts timing) {
+            MemberTiming timing) {
         this.own = settings.version();
         this.usesLevels = settings.commandLevel != null;
         this.node = node;

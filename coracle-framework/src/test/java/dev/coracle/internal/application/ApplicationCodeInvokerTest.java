@@ -26,7 +26,7 @@ import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.codec.raftify.ProposeArgs;
 import dev.coracle.internal.base.FrameworkLogging;
-import dev.coracle.internal.effects.state.OutboxAndTimerEntryApplier;
+import dev.coracle.internal.effects.state.EffectEntryApplier;
 import dev.coracle.internal.member.Engines;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.ClientSessionTable;
@@ -238,7 +238,7 @@ class ApplicationCodeInvokerTest {
                     null,
                     CoracleLogFormat.INSTANCE,
                     false,
-                    new OutboxAndTimerEntryApplier<>(new MemberConfiguration<>(new Echo(), Codec.utf8(), results))));
+                    new EffectEntryApplier<>(new MemberConfiguration<>(new Echo(), Codec.utf8(), results))));
         }
         long fitting = ClientSessionTable.MAX_BYTES / (large.length + 2 * ClientSessionTable.OVERHEAD_BYTES);
         for (long i = 1; i <= fitting + 2; i++) {

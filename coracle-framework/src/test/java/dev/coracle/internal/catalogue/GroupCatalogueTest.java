@@ -93,7 +93,7 @@ class GroupCatalogueTest {
         voters(1L, 2L, 3L, 4L);
         catalogue.apply(declare(new GroupDeclaration("carts", 240, COUNTER, 0)));
         Map<List<Long>, Long> pairs = catalogue.state().groups().values().stream()
-                .collect(Collectors.groupingBy(row -> row.leaderOrder().subList(0, 2), Collectors.counting()));
+                .collect(Collectors.groupingBy(group -> group.leaderOrder().subList(0, 2), Collectors.counting()));
         assertEquals(12, pairs.size());
         pairs.values().forEach(count -> assertEquals(20, count));
     }
@@ -179,7 +179,7 @@ class GroupCatalogueTest {
     /** Applies each command about the life of groups, and returns them. */
     private List<GroupCatalogueCommand> live() {
         long key = sample().nextKey();
-        GroupRestorePlan founding =
+        GroupRestorePlan restorePlan =
                 new GroupRestorePlan("copy", 0, 77, (key + 3) << 32 | 2, new RestoreSourceReplica(key + 3, 0), 2);
         List<GroupCatalogueCommand> commands = List.of(
                 create("t", key),
@@ -187,7 +187,7 @@ class GroupCatalogueTest {
                 dropped("carts/0", 2, 1, 3),
                 new GroupCatalogueCommand.Reserve(key + 3, 1),
                 new GroupCatalogueCommand.Found(
-                        List.of(new GroupDeclaration("copy", 0, COUNTER, 0)), List.of(founding), 5));
+                        List.of(new GroupDeclaration("copy", 0, COUNTER, 0)), List.of(restorePlan), 5));
         commands.forEach(command -> assertEquals(GroupCatalogue.ACCEPTED, catalogue.apply(command)));
         return commands;
     }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Codec;
 import dev.coracle.Journal;
-import dev.coracle.internal.effects.state.OutboxAndTimerEntryApplier;
+import dev.coracle.internal.effects.state.EffectEntryApplier;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.AppliedEntryHashChain.Point;
 import dev.coracle.raft.ConfChangeSingle;
@@ -178,8 +178,7 @@ class AppliedEntryHashChainTest {
                     null,
                     CoracleLogFormat.INSTANCE,
                     false,
-                    new OutboxAndTimerEntryApplier<>(
-                            new MemberConfiguration<>(new Journal(), Codec.utf8(), Codec.int64())));
+                    new EffectEntryApplier<>(new MemberConfiguration<>(new Journal(), Codec.utf8(), Codec.int64())));
             replica.configurationChanged(1, ConfChangeV2.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, 1)), before);
             ends.add(replica.hash().end());
             long other = kind == 0 ? 2 : 3;

@@ -7,7 +7,7 @@ import dev.coracle.Codec;
 import dev.coracle.Journal;
 import dev.coracle.SessionId;
 import dev.coracle.StartException;
-import dev.coracle.internal.effects.state.OutboxAndTimerEntryApplier;
+import dev.coracle.internal.effects.state.EffectEntryApplier;
 import dev.coracle.internal.local.MemberFailureMessageBuilder;
 import dev.coracle.internal.settings.LogEntryToSkip;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -34,8 +34,7 @@ class SkippedLogEntryTrackerTest {
                 null,
                 CoracleLogFormat.INSTANCE,
                 false,
-                new OutboxAndTimerEntryApplier<>(
-                        new MemberConfiguration<>(new Journal(), Codec.utf8(), Codec.int64())));
+                new EffectEntryApplier<>(new MemberConfiguration<>(new Journal(), Codec.utf8(), Codec.int64())));
         for (long index : indexes) {
             replica.skips().add("skipEntry", new LogEntryToSkip(7, index), 7);
         }

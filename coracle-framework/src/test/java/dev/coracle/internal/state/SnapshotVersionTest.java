@@ -7,7 +7,7 @@ import dev.coracle.Codec;
 import dev.coracle.Journal;
 import dev.coracle.Raft;
 import dev.coracle.RaftException;
-import dev.coracle.internal.effects.state.OutboxAndTimerEntryApplier;
+import dev.coracle.internal.effects.state.EffectEntryApplier;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.SnapshotMetadata;
@@ -39,7 +39,7 @@ class SnapshotVersionTest {
                 null,
                 CoracleLogFormat.INSTANCE,
                 olderMembers,
-                new OutboxAndTimerEntryApplier<>(new MemberConfiguration<>(journal, Codec.utf8(), Codec.int64())));
+                new EffectEntryApplier<>(new MemberConfiguration<>(journal, Codec.utf8(), Codec.int64())));
     }
 
     private static byte[] snapshot(ReplicatedState<String, Long> replica) throws IOException {

@@ -13,7 +13,7 @@ import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.settings.CompatibilityVersion;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.FileDisk;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,8 +55,8 @@ class VersionFormatsTest {
             @Override
             public void close() {}
         };
-        MemberVersionRpc call = new MemberVersionRpc(
-                node, new RetryAndDeadlineScheduler(idle), new MemberClockAndTimeouts(() -> 0, 1, 10, 50));
+        MemberVersionRpc call =
+                new MemberVersionRpc(node, new RetryAndDeadlineScheduler(idle), new MemberTiming(() -> 0, 1, 10, 50));
         MemberVersionRpc.Answer answer = new MemberVersionRpc.Answer(VERSION, "x");
         assertThat(call.ask(2, "host:1", VERSION)).isCompletedWithValue(answer);
         assertThat(HEX.formatHex(answer.encode())).startsWith(reply);

@@ -58,7 +58,7 @@ public final class OutboxBenchmarkCommand implements Callable<Integer> {
         out.println("One client with 1,024 commands of 128 bytes in flight. " + options.text());
         for (Part part : parts) {
             try (BenchmarkProcessManager trials = new BenchmarkProcessManager(parent);
-                    OutboxAndTimerBenchmark race = new OutboxAndTimerBenchmark(trials.newDirectory(), options)) {
+                    EffectBenchmark race = new EffectBenchmark(trials.newDirectory(), options)) {
                 out.println(
                         switch (part) {
                             case EVENTS -> line("plain", "with an event", race.events());
@@ -75,7 +75,7 @@ public final class OutboxBenchmarkCommand implements Callable<Integer> {
         return CommandLine.ExitCode.OK;
     }
 
-    private static String line(String base, String other, OutboxAndTimerBenchmark.Comparison result) {
+    private static String line(String base, String other, EffectBenchmark.Comparison result) {
         MedianAndRange ratio = result.ratio();
         return String.format(
                 Locale.ROOT,

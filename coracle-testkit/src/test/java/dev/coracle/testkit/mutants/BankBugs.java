@@ -11,7 +11,7 @@ final class BankBugs {
             new Mutant(
                     "a release with other effects goes unnoticed",
                     RULE,
-                    "internal/effects/state/SideEffectDivergenceDetector.java",
+                    "internal/effects/state/EffectDivergenceDetector.java",
                     "if (!agrees) {",
                     "if (false) {"),
             new Mutant(
@@ -23,7 +23,7 @@ final class BankBugs {
             new Mutant(
                     "a copy is not held",
                     RULE,
-                    "internal/effects/leader/OutboxAndTimerEnablementProposer.java",
+                    "internal/effects/leader/EffectEnablementProposer.java",
                     "!origin.isHeldCopy() && origin.isUnreleasedCopy(group, clusterId)",
                     "false"),
             new Mutant(

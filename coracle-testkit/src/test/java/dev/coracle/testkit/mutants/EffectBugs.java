@@ -15,13 +15,13 @@ final class EffectBugs {
             new Mutant(
                     "the id of an effect has no term",
                     "EVENTS_ARRIVE_IN_ORDER",
-                    "internal/effects/state/SideEffectCollector.java",
+                    "internal/effects/state/EffectCollector.java",
                     "new EffectId(term, entry.index()",
                     "new EffectId(1, entry.index()"),
             new Mutant(
                     "a refused command keeps its effects",
                     "EVENTS_ARRIVE_IN_ORDER",
-                    "internal/effects/state/OutboxAndTimerEntryApplier.java",
+                    "internal/effects/state/EffectEntryApplier.java",
                     "return result;\n        } finally {",
                     "return result;\n        } catch (CommandRefusedException e) { recorder.commit(); throw e; } finally {"),
             new Mutant(
@@ -33,25 +33,25 @@ final class EffectBugs {
             new Mutant(
                     "an entry fires a timer that is not due",
                     "TIMERS_FIRE_ONCE",
-                    "internal/effects/state/OutboxAndTimerEntryApplier.java",
+                    "internal/effects/state/EffectEntryApplier.java",
                     "named.dueMillis() <= nowMillis ? state.timers.take(named) : null",
                     "state.timers.takeDue(Long.MAX_VALUE)"),
             new Mutant(
                     "a cancelled timer stays",
                     "TIMERS_FIRE_ONCE",
-                    "internal/effects/state/SideEffectCollector.java",
+                    "internal/effects/state/EffectCollector.java",
                     "state.timers.remove(name)",
                     "state.timers.get(name)"),
             new Mutant(
                     "a message need not follow the last one",
                     "MESSAGES_APPLY_ONCE",
-                    "internal/effects/state/OutboxAndTimerEntryApplier.java",
+                    "internal/effects/state/EffectEntryApplier.java",
                     "if (isNext) {\n            MessagePayload message",
                     "if (true) {\n            MessagePayload message"),
             new Mutant(
                     "a message does not carry its mark",
                     "MESSAGES_APPLY_ONCE",
-                    "internal/effects/state/OutboxAndTimerEntryApplier.java",
+                    "internal/effects/state/EffectEntryApplier.java",
                     "state.marks.raise(receive.mark(), entry.index());",
                     ""),
             new Mutant(
@@ -63,7 +63,7 @@ final class EffectBugs {
             new Mutant(
                     "a snapshot forgets the keys",
                     "KEYS_APPLY_ONCE",
-                    "internal/effects/state/OutboxAndTimerState.java",
+                    "internal/effects/state/EffectState.java",
                     "keys = read.keys;",
                     ""),
             new Mutant(
@@ -76,8 +76,8 @@ final class EffectBugs {
                     "a full group takes commands",
                     "EFFECTS_BOUNDED",
                     "internal/effects/leader/OutboxBackpressureGate.java",
-                    "OutboxAndTimerMemoryLimits.Part full = fullFor(data, needed);",
-                    "OutboxAndTimerMemoryLimits.Part full = data.length > 0 ? null : fullFor(data, needed);"),
+                    "EffectMemoryLimits.Part full = fullFor(data, needed);",
+                    "EffectMemoryLimits.Part full = data.length > 0 ? null : fullFor(data, needed);"),
             new Mutant(
                     "a full group takes no messages",
                     "EFFECTS_COMPLETE",

@@ -94,8 +94,8 @@ final class HostBugs {
                     "one host swaps the messages of two groups",
                     "DURABLE_BEFORE_SAID",
                     "internal/hosts/replicas/ReplicaFactory.java",
-                    "row.id(),\n                                    placed.memberId(),",
-                    "placed.host() == 3 && row.id() <= 2 ? 3 - row.id() : row.id(), placed.memberId(),"));
+                    "group.id(),\n                                    placed.memberId(),",
+                    "placed.host() == 3 && group.id() <= 2 ? 3 - group.id() : group.id(), placed.memberId(),"));
 
     private HostBugs() {}
 }

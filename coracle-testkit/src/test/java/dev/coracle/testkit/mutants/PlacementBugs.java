@@ -10,8 +10,8 @@ final class PlacementBugs {
                     "the source leaves before the target votes",
                     "MOVES_ADD_FIRST",
                     "internal/hosts/members/MembershipChangePlan.java",
-                    "boolean successorsVote = allVote &&",
-                    "boolean successorsVote ="),
+                    "allVote && (assignment",
+                    "(assignment"),
             new Mutant(
                     "a replica that returns to a host has its old id",
                     "NUMBERS_USED_ONCE",
@@ -34,13 +34,13 @@ final class PlacementBugs {
                     "a move ignores the heap of its target",
                     "MOVES_FIT",
                     "internal/hosts/planner/HostFreeCapacityCalculator.java",
-                    "return fitsHeap(row, host) &&",
+                    "return fitsHeap(group, host) &&",
                     "return"),
             new Mutant(
                     "a move ignores the disk of its target",
                     "MOVES_FIT",
                     "internal/hosts/planner/HostFreeCapacityCalculator.java",
-                    " && fitsDisk(row, host);",
+                    " && fitsDisk(group, host);",
                     ";"),
             new Mutant(
                     "a target loads whatever arrives",
@@ -93,7 +93,7 @@ final class PlacementBugs {
             new Mutant(
                     "the messages to a group that does not exist are dropped",
                     "CREATED_GROUPS_KEEP_ALL",
-                    "internal/effects/state/OutboxAndTimerEntryApplier.java",
+                    "internal/effects/state/EffectEntryApplier.java",
                     "if (!message.isReturn()) {",
                     "if (message.isReturn()) {"));
 

@@ -241,7 +241,7 @@ record EntityAdminHandler(
                 paused.includes(job)
                         ? ParkedWork.WHEN_RESUMED
                         : Instant.ofEpochMilli(Math.max(job.dueMillis(), batch.nowMillis)),
-                work.blocksLine() ? batch.lines.length(job.key()) : 0);
+                work.blocksLine() ? batch.blockedMessages.length(job.key()) : 0);
     }
 
     private String print(byte[] command) {

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class EntityCallRunner {
     private final DecidingStateMachine.Turn<ShardRequest, ShardResponse> turn;
     private final UncommittedBatchState batch;
-    private final EntityHandlerRunner<?> rules;
+    private final EntityHandlerRunner<?> handlers;
     private final EntityAdminHandler admin;
     private final ShardSchemas schemas;
 
@@ -41,12 +41,12 @@ final class EntityCallRunner {
     EntityCallRunner(
             DecidingStateMachine.Turn<ShardRequest, ShardResponse> turn,
             UncommittedBatchState batch,
-            EntityHandlerRunner<?> rules,
+            EntityHandlerRunner<?> handlers,
             EntityAdminHandler admin,
             ShardSchemas schemas) {
         this.turn = turn;
         this.batch = batch;
-        this.rules = rules;
+        this.handlers = handlers;
         this.admin = admin;
         this.schemas = schemas;
     }
@@ -97,21 +97,21 @@ final class EntityCallRunner {
         if (batch.fence.isClosed()) {
             return batch.fence.rejection();
         }
-        CommandChangeBuffer draft = new CommandChangeBuffer(batch);
-        ShardResponse outcome = rules.run(
+        CommandChangeBuffer changes = new CommandChangeBuffer(batch);
+        ShardResponse outcome = handlers.run(
                 new EntityHandlerRunner.Order(
                         call.key(), call.command(), true, row != null, null, turn::requiredApplicationVersion),
-                draft);
-        if (draft.scope.awaitedService() != null) {
+                changes);
+        if (changes.scope.awaitedService() != null) {
             deferral = String.valueOf(outcome.problem());
             return null;
         }
         ShardResponse answer = outcome.problem() == null ? respond(call, outcome.value()) : outcome;
         if (answer.problem() == null) {
-            if (!OutboxCapacityChecker.exists(draft.outgoing(), false, turn)) {
+            if (!OutboxCapacityChecker.exists(changes.outgoing(), false, turn)) {
                 return null;
             }
-            draft.commit();
+            changes.commit();
         }
         if (row != null && (answer.problem() == null || answer.problem().isRefusal())) {
             keep(row, CommandFingerprint.of(call.command(), schemas), outcome);
@@ -133,6 +133,6 @@ final class EntityCallRunner {
                         outcome.problem(),
                         usesTags ? command.schema().id : 0,
                         null)));
-        batch.chores.expireAfter(schemas.type.keyTime(), row);
+        batch.sweeper.expireAfter(schemas.type.keyTime(), row);
     }
 }

@@ -46,13 +46,13 @@ public final class ShardBatchBuilder {
     private final ShardSchemas schemas;
     private final SchemaHistoryWriter recorder;
     private final String group;
-    private final EntityHandlerRunner<?> rules;
+    private final EntityHandlerRunner<?> handlers;
     private final ServiceAndTaskHandlerRegistry services;
     private final ShardTaskRunner tasks;
     private final RowSource applied;
-    private final CrossShardPoisonJobTracker neighbours;
+    private final CrossShardPoisonJobTracker hostSuspects;
     private @Nullable SuspectedPoisonJobTracker suspects;
-    private JobQueueScanCursors positions = new JobQueueScanCursors();
+    private JobQueueScanCursors cursors = new JobQueueScanCursors();
 
     /** A counter that rotates which kind of work goes first, so that one kind cannot fill every batch. */
     private int turns;
@@ -60,19 +60,19 @@ public final class ShardBatchBuilder {
     public ShardBatchBuilder(
             ShardSchemas schemas,
             String group,
-            EntityHandlerRunner<?> rules,
+            EntityHandlerRunner<?> handlers,
             ServiceAndTaskHandlerRegistry services,
             ShardTaskRunner tasks,
             RowSource applied,
-            CrossShardPoisonJobTracker neighbours) {
+            CrossShardPoisonJobTracker hostSuspects) {
         this.schemas = schemas;
         recorder = new SchemaHistoryWriter(schemas, group);
         this.group = group;
-        this.rules = rules;
+        this.handlers = handlers;
         this.services = services;
         this.tasks = tasks;
         this.applied = applied;
-        this.neighbours = neighbours;
+        this.hostSuspects = hostSuspects;
     }
 
     /**
@@ -80,42 +80,42 @@ public final class ShardBatchBuilder {
      * is nothing to do.
      */
     public Optional<ShardRequest> next(
-            ShardMetadata head, DecidingStateMachine.Turn<ShardRequest, ShardResponse> turn) {
+            ShardMetadata metadata, DecidingStateMachine.Turn<ShardRequest, ShardResponse> turn) {
         UncommittedBatchState batch =
-                new UncommittedBatchState(applied, head, turn.now().toEpochMilli());
+                new UncommittedBatchState(applied, metadata, turn.now().toEpochMilli());
         if (!recorder.isRecorded(turn)) {
-            recorder.advance(batch, head.hasStoredValues(), turn);
+            recorder.advance(batch, metadata.hasStoredValues(), turn);
             return batch.bytes() > 0 ? Optional.of(batch.toBatch()) : Optional.empty();
         }
         TimerAndMessageQueue queue = new TimerAndMessageQueue(batch);
-        PausedCommandFilter paused = new PausedCommandFilter(batch, neighbours.pausedInSetOf(group), schemas.own);
+        PausedCommandFilter paused = new PausedCommandFilter(batch, hostSuspects.pausedInSetOf(group), schemas.own);
         EntityCallRunner calls = new EntityCallRunner(
-                turn, batch, rules, new EntityAdminHandler(schemas, group, batch, queue, rules, paused), schemas);
+                turn, batch, handlers, new EntityAdminHandler(schemas, group, batch, queue, handlers, paused), schemas);
         boolean isClosed = batch.fence.isClosed();
         BooleanSupplier outcomes = tasks.begin(
-                batch, head.progress().tasks(), isClosed ? Set.of(EntityAdmin.ALL_CLASSES) : paused.names, turn);
+                batch, metadata.progress().tasks(), isClosed ? Set.of(EntityAdmin.ALL_CLASSES) : paused.names, turn);
         // While the shard is frozen or importing, its stored tasks must not change. The outcomes of running tasks
         // therefore stay in memory.
         List<BooleanSupplier> sources = new ArrayList<>(
                 isClosed
                         ? List.of(calls::step, () -> ShardExportImportHandler.queueReceivedMessage(batch))
-                        : List.of(calls::step, batch.chores::step, outcomes));
+                        : List.of(calls::step, batch.sweeper::step, outcomes));
         long wakeMillis = paused.names.isEmpty() ? Long.MAX_VALUE : batch.nowMillis + PAUSE_MILLIS;
         if (!turn.isHeld() && !isClosed) {
             if (suspects == null || suspects.term != turn.term()) {
-                suspects = new SuspectedPoisonJobTracker(turn.term(), head, batch.nowMillis);
-                positions = new JobQueueScanCursors();
+                suspects = new SuspectedPoisonJobTracker(turn.term(), metadata, batch.nowMillis);
+                cursors = new JobQueueScanCursors();
             }
-            positions.restore(queue, head.basis(), paused.names, services, turn);
+            cursors.restore(queue, metadata.basis(), paused.names, services, turn);
             TimerAndMessageRunner jobs =
-                    new TimerAndMessageRunner(turn, batch, queue, rules, suspects, paused, positions);
+                    new TimerAndMessageRunner(turn, batch, queue, handlers, suspects, paused, cursors);
             if (jobs.resolveMark()) {
                 sources.clear();
             } else if (!addJobs(jobs, sources)) {
                 wakeMillis = batch.nowMillis + HOLD_MILLIS;
             }
         } else {
-            positions = new JobQueueScanCursors();
+            cursors = new JobQueueScanCursors();
             // No timer or message can run now, so clear any marker with which this leader announced that it would run
             // one. Otherwise the next leader would find the marker, and suspect that item of having caused a crash.
             batch.mark = batch.mark != null && batch.mark.term() == turn.term() ? null : batch.mark;
@@ -126,14 +126,14 @@ public final class ShardBatchBuilder {
                 turn,
                 () -> batch.bytes() + calls.answerBytes >= Batch.FULL_BYTES
                         || batch.outgoing.bytes() >= Math.max(1, turn.roomBytes()));
-        positions.save(queue);
+        cursors.save(queue);
         // If timers or messages were skipped, propose the batch even if it is empty. Applying it triggers the next
         // batch, which continues after the skipped items.
         if (calls.hasAnswered || queue.hasSkipped || batch.hasChanges()) {
-            positions.proposedBasis = head.basis();
+            cursors.proposedBasis = metadata.basis();
             return Optional.of(batch.toBatch());
         }
-        if (!positions.awaitedServices.isEmpty()) {
+        if (!cursors.awaitedServices.isEmpty()) {
             wakeMillis = Math.min(wakeMillis, batch.nowMillis + HOLD_MILLIS);
         }
         wakeMillis = Math.min(wakeMillis, Math.min(batch.nextDueMillis(), tasks.wakeMillis()));
@@ -157,10 +157,12 @@ public final class ShardBatchBuilder {
             return false;
         }
         PendingTimerOrMessage suspect = jobs.firstSuspect();
-        if (suspect != null && jobs.turn().respondingPart() > 0.5 && term.tryBeginRetry(neighbours, group, nowMillis)) {
+        if (suspect != null
+                && jobs.turn().respondingPart() > 0.5
+                && term.tryBeginRetry(hostSuspects, group, nowMillis)) {
             jobs.mark(suspect);
         }
-        if (suspect != null || term.yieldsTo(neighbours, nowMillis)) {
+        if (suspect != null || term.yieldsTo(hostSuspects, nowMillis)) {
             return false;
         }
         for (PendingTimerOrMessage.Lane lane : PendingTimerOrMessage.Lane.values()) {

@@ -126,7 +126,7 @@ record ShardExportImportHandler(ShardSchemas schemas, UncommittedBatchState batc
         }
         Letter letter = RowValueFormats.LETTER.decode(first.value());
         batch.inbox.remove(first.row());
-        if (letter.reason() != null && batch.lines.exists(letter.to())) {
+        if (letter.reason() != null && batch.blockedMessages.exists(letter.to())) {
             // Store the compensating command outside the entity's queue, where a failing message could block it
             // indefinitely.
             var failures = new RowValueFormats.Failures(batch.nowMillis, 0, 0, "it arrived during a freeze");
@@ -134,7 +134,7 @@ record ShardExportImportHandler(ShardSchemas schemas, UncommittedBatchState batc
                     new ParkedJobId(letter.to(), batch.nextId()),
                     new RowValueFormats.Parked(batch.nowMillis, false, failures, letter, null));
         } else {
-            batch.lines.setAside(letter);
+            batch.blockedMessages.setAside(letter);
         }
         return true;
     }

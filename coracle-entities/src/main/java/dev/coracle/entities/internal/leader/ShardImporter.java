@@ -84,11 +84,11 @@ final class ShardImporter {
         } else if (row[0] == RowKeys.PARKED) {
             batch.parking.remove(RowKeys.workIdOf(row));
         } else if (row[0] == RowKeys.WAITING) {
-            batch.lines.removeFirst(RowKeys.entityOf(row));
+            batch.blockedMessages.removeFirst(RowKeys.entityOf(row));
         } else {
             batch.rows.delete(row);
             if (row[0] == RowKeys.CHORES && value[0] == RowKeys.KEPT) {
-                batch.chores.removeKey(value);
+                batch.sweeper.removeKey(value);
             }
         }
     }
@@ -222,7 +222,7 @@ final class ShardImporter {
                         ExportLine.Refused.toProblem(item.refusal()),
                         schemaId,
                         formerSchema)));
-        batch.chores.expireAfter(schemas.type.keyTime(), row);
+        batch.sweeper.expireAfter(schemas.type.keyTime(), row);
     }
 
     private void storeMessage(ExportLine.Message message) {
@@ -242,10 +242,10 @@ final class ShardImporter {
                 message.doublings());
         // Only an entity's first waiting message may be imported as parked (set aside after failing). Compensating
         // commands are exempt from this rule.
-        if (message.parked() != null && (letter.reason() != null || !batch.lines.exists(message.key()))) {
+        if (message.parked() != null && (letter.reason() != null || !batch.blockedMessages.exists(message.key()))) {
             park(new ParkedJobId(message.key(), batch.nextId()), message.parked(), letter, null);
         } else {
-            batch.lines.setAside(letter);
+            batch.blockedMessages.setAside(letter);
         }
     }
 

@@ -77,13 +77,13 @@ final class SuspectedPoisonJobTracker {
      * <p>A timer or message is blamed only after it has crashed a leader twice. Without the delay, a different shard
      * could crash the host after each restart, and nothing would ever be blamed.
      */
-    boolean yieldsTo(CrossShardPoisonJobTracker neighbours, long nowMillis) {
-        return Math.abs(nowMillis - beginMillis) < HEAD_START_MILLIS && neighbours.hasStaleMark(nowMillis);
+    boolean yieldsTo(CrossShardPoisonJobTracker hostSuspects, long nowMillis) {
+        return Math.abs(nowMillis - beginMillis) < HEAD_START_MILLIS && hostSuspects.hasStaleMark(nowMillis);
     }
 
-    boolean tryBeginRetry(CrossShardPoisonJobTracker neighbours, String group, long nowMillis) {
+    boolean tryBeginRetry(CrossShardPoisonJobTracker hostSuspects, String group, long nowMillis) {
         waitingSinceMillis = Math.min(waitingSinceMillis, nowMillis);
-        boolean begins = neighbours.tryBeginRetry(group, nowMillis - waitingSinceMillis >= MAX_WAIT_MILLIS);
+        boolean begins = hostSuspects.tryBeginRetry(group, nowMillis - waitingSinceMillis >= MAX_WAIT_MILLIS);
         waitingSinceMillis = begins ? Long.MAX_VALUE : waitingSinceMillis;
         return begins;
     }

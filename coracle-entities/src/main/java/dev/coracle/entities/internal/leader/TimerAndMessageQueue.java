@@ -61,7 +61,7 @@ final class TimerAndMessageQueue {
             return firstReceived();
         }
         byte[] row = lane == PendingTimerOrMessage.Lane.LINES
-                ? batch.lines.firstReady()
+                ? batch.blockedMessages.firstReady()
                 : indexOf(lane).firstDueRow();
         return row == null ? null : Objects.requireNonNull(at(row), "an index names a row that does not exist");
     }
@@ -123,7 +123,7 @@ final class TimerAndMessageQueue {
         } else if (job.parked() != null) {
             batch.parking.remove(job.workId());
         } else if (job.row()[0] == RowKeys.WAITING) {
-            batch.lines.removeFirst(job.key());
+            batch.blockedMessages.removeFirst(job.key());
         } else {
             batch.inbox.remove(job.row());
         }

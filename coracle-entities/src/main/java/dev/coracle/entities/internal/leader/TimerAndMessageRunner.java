@@ -107,9 +107,9 @@ record TimerAndMessageRunner(
         } else if (lane == PendingTimerOrMessage.Lane.INBOX
                 && letter != null
                 && letter.reason() == null
-                && batch.lines.exists(job.key())) {
+                && batch.blockedMessages.exists(job.key())) {
             jobs.remove(job);
-            batch.lines.append(letter);
+            batch.blockedMessages.append(letter);
         } else if (paused.includes(job)) {
             jobs.parkAsPaused(job, turn.requiredLevel());
         } else if (job.isSuspect()) {
@@ -137,7 +137,7 @@ record TimerAndMessageRunner(
         }
         if (outcome != Outcome.FINISHED && isInInbox) {
             jobs.remove(job);
-            batch.lines.setAside(Objects.requireNonNull(job.letter()));
+            batch.blockedMessages.setAside(Objects.requireNonNull(job.letter()));
         } else if (outcome != Outcome.FINISHED) {
             jobs.skipFirst(lane);
         }
@@ -165,7 +165,7 @@ record TimerAndMessageRunner(
     }
 
     private Outcome maybeRun(PendingTimerOrMessage job) {
-        CommandChangeBuffer draft = new CommandChangeBuffer(batch);
+        CommandChangeBuffer changes = new CommandChangeBuffer(batch);
         RequestFailureReason problem = rules.run(
                         new EntityHandlerRunner.Order(
                                 job.key(),
@@ -174,22 +174,22 @@ record TimerAndMessageRunner(
                                 false,
                                 job.refundReason(),
                                 turn::requiredApplicationVersion),
-                        draft)
+                        changes)
                 .problem();
-        Class<?> service = draft.scope.awaitedService();
+        Class<?> service = changes.scope.awaitedService();
         if (service != null) {
             cursors.awaitedServices.add(service);
             return Outcome.AWAITS_SERVICE;
         }
-        if (problem == null && !MessageFanOutLimit.maybeExtend(job, draft.outgoing(), batch)) {
+        if (problem == null && !MessageFanOutLimit.maybeExtend(job, changes.outgoing(), batch)) {
             jobs.park(job, MessageFanOutLimit.TOO_MANY);
         } else if (problem == null) {
-            if (!OutboxCapacityChecker.exists(draft.outgoing(), job.letter() != null, turn)) {
+            if (!OutboxCapacityChecker.exists(changes.outgoing(), job.letter() != null, turn)) {
                 return Outcome.NO_CAPACITY;
             }
             // Remove the timer before committing its changes, which may schedule a new timer with the same name.
             jobs.remove(job);
-            draft.commit();
+            changes.commit();
         } else if (problem.isRefusal() && job.refundReason() == null) {
             return maybeRefuse(job, problem) ? Outcome.FINISHED : Outcome.NO_CAPACITY;
         } else {

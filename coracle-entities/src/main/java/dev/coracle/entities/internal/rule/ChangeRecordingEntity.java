@@ -34,7 +34,7 @@ final class ChangeRecordingEntity<S> extends DefaultEntityView<S> implements Ent
     private final Supplier<UUID> uniqueIds;
     private final String ownShards;
     private final EntityHandlerRunner.Order order;
-    private final CommandChangeBuffer draft;
+    private final CommandChangeBuffer changes;
 
     ChangeRecordingEntity(
             EntitySchema<S> schema,
@@ -43,12 +43,12 @@ final class ChangeRecordingEntity<S> extends DefaultEntityView<S> implements Ent
             Supplier<UUID> uniqueIds,
             String ownShards,
             EntityHandlerRunner.Order order,
-            CommandChangeBuffer draft) {
-        super(schema, schemas, services, order.key(), draft.scope, draft.rows);
+            CommandChangeBuffer changes) {
+        super(schema, schemas, services, order.key(), changes.scope, changes.rows);
         this.uniqueIds = uniqueIds;
         this.ownShards = ownShards;
         this.order = order;
-        this.draft = draft;
+        this.changes = changes;
     }
 
     @Override
@@ -64,28 +64,28 @@ final class ChangeRecordingEntity<S> extends DefaultEntityView<S> implements Ent
     public void set(S state) {
         byte[] value = schemas.encode(schemas.own.state, Objects.requireNonNull(state, "state"));
         RowValueFormats.State next =
-                new RowValueFormats.State(exists() ? existing().incarnation() : draft.batch.nextId(), value);
-        draft.add(new Batch.Write(RowKeys.state(key()), RowValueFormats.STATE.encode(next)));
+                new RowValueFormats.State(exists() ? existing().incarnation() : changes.batch.nextId(), value);
+        changes.add(new Batch.Write(RowKeys.state(key()), RowValueFormats.STATE.encode(next)));
         setStored(next);
     }
 
     @Override
     public void delete() {
         if (exists()) {
-            draft.sweep(RowKeys.of(RowKeys.OWNED, key(), existing().incarnation()));
-            draft.add(new Batch.Write(RowKeys.state(key()), null));
+            changes.sweep(RowKeys.of(RowKeys.OWNED, key(), existing().incarnation()));
+            changes.add(new Batch.Write(RowKeys.state(key()), null));
             setStored(null);
         }
     }
 
     @Override
     public <K, V> Table.Rows<K, V> table(Table<K, V> table) {
-        return new EntityTableRangeView.Writable<>(place(table), draft::add);
+        return new EntityTableRangeView.Writable<>(place(table), changes::add);
     }
 
     @Override
     public Instant now() {
-        return Instant.ofEpochMilli(draft.batch.nowMillis);
+        return Instant.ofEpochMilli(changes.batch.nowMillis);
     }
 
     @Override
@@ -98,7 +98,7 @@ final class ChangeRecordingEntity<S> extends DefaultEntityView<S> implements Ent
         scope.requireInside();
         // Copy the bytes, because the application's codec may reuse its array.
         byte[] bytes = topic.codec().encode(event).clone();
-        draft.add(new Batch.Emit(topic.name(), EntityValueCodec.requireReadable("event", topic.codec(), bytes)));
+        changes.add(new Batch.Emit(topic.name(), EntityValueCodec.requireReadable("event", topic.codec(), bytes)));
     }
 
     @Override
@@ -106,13 +106,13 @@ final class ChangeRecordingEntity<S> extends DefaultEntityView<S> implements Ent
         // Treat a time in the past as now. Otherwise the next search of the timer index would have to start that far
         // back, and step over all timers deleted since then.
         Instant due = time.isBefore(now()) ? now() : time.isAfter(LATEST) ? LATEST : time;
-        draft.schedule(timerRow(name), due.plusNanos(999_999).toEpochMilli(), schemas.encodeTimer(command));
+        changes.schedule(timerRow(name), due.plusNanos(999_999).toEpochMilli(), schemas.encodeTimer(command));
     }
 
     @Override
     public void cancel(String name) {
         if (exists()) {
-            draft.cancel(timerRow(name));
+            changes.cancel(timerRow(name));
         }
     }
 
@@ -132,15 +132,15 @@ final class ChangeRecordingEntity<S> extends DefaultEntityView<S> implements Ent
         byte[] value = schemas.encode(
                 Objects.requireNonNull(schemas.own.inputOfTask(task.name())), Objects.requireNonNull(input, "input"));
         String key = uniqueIds.get().toString();
-        long nowMillis = draft.batch.nowMillis;
-        draft.startTask(
+        long nowMillis = changes.batch.nowMillis;
+        changes.startTask(
                 row, value.length, id -> new StoredTask(task.name(), value, key, id, nowMillis, nowMillis, 0, ""));
     }
 
     @Override
     public void cancelTask(String name) {
         if (exists()) {
-            draft.cancelTask(taskRow(name));
+            changes.cancelTask(taskRow(name));
         }
     }
 
@@ -182,7 +182,7 @@ final class ChangeRecordingEntity<S> extends DefaultEntityView<S> implements Ent
                     "message and refund: " + message.letter().length + " bytes, must not exceed " + Letter.MAX_BYTES
                             + ". Nothing is changed; send several smaller ones");
         }
-        draft.add(
+        changes.add(
                 message,
                 new SchemaTaggedValue(letter.command()).tagBytes()
                         + (refund == null ? 0 : new SchemaTaggedValue(refund).tagBytes()));

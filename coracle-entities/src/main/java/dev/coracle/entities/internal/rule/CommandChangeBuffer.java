@@ -89,7 +89,7 @@ public final class CommandChangeBuffer {
     }
 
     void sweep(byte[] prefix) {
-        addStep(prefix, 0, () -> batch.chores.sweepLater(prefix));
+        addStep(prefix, 0, () -> batch.sweeper.sweepLater(prefix));
     }
 
     private void addStep(byte[] row, int valueBytes, Runnable step) {

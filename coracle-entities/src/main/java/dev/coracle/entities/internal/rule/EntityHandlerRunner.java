@@ -75,13 +75,13 @@ public final class EntityHandlerRunner<S> {
      * response reports no problem. The result in the response is tagged with the ID of its schema.
      */
     @SuppressWarnings("unchecked") // The entity type's commands all have the state type S.
-    public ShardResponse run(Order order, CommandChangeBuffer draft) {
-        return guarded(draft.scope, order.key, () -> {
-            Object request = decode(order.command, order.key, draft.scope);
+    public ShardResponse run(Order order, CommandChangeBuffer changes) {
+        return guarded(changes.scope, order.key, () -> {
+            Object request = decode(order.command, order.key, changes.scope);
             Object result = ((Command<S, ?>) request)
-                    .run(new ChangeRecordingEntity<>(schema, schemas, services, uniqueIds, ownShards, order, draft));
-            ShardResponse answer = order.hasCaller ? answerOf(request, result, draft.scope) : ShardResponse.EMPTY;
-            draft.charge(order.keepsResult ? answer.value().length - SchemaTaggedValue.ID_TAG_BYTES : 0);
+                    .run(new ChangeRecordingEntity<>(schema, schemas, services, uniqueIds, ownShards, order, changes));
+            ShardResponse answer = order.hasCaller ? answerOf(request, result, changes.scope) : ShardResponse.EMPTY;
+            changes.charge(order.keepsResult ? answer.value().length - SchemaTaggedValue.ID_TAG_BYTES : 0);
             return answer;
         });
     }

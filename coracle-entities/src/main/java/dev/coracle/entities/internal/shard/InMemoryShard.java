@@ -24,8 +24,8 @@ public final class InMemoryShard implements ShardStateMachine {
         this(type, group, new CrossShardPoisonJobTracker());
     }
 
-    public InMemoryShard(EntityType<?> type, String group, CrossShardPoisonJobTracker neighbours) {
-        state = new ShardState(EntitySchema.of(type), group, rows, neighbours);
+    public InMemoryShard(EntityType<?> type, String group, CrossShardPoisonJobTracker hostSuspects) {
+        state = new ShardState(EntitySchema.of(type), group, rows, hostSuspects);
     }
 
     /** Creates a shard whose row store is wrapped, so that a test can observe each access or make it fail. */

@@ -22,8 +22,8 @@ final class RocksDbShard extends RocksDbStateMachine<ShardRequest, ShardResponse
     private final ShardState state;
     private final RocksRangeScanner scanner = new RocksRangeScanner();
 
-    RocksDbShard(EntitySchema<?> schema, String group, CrossShardPoisonJobTracker neighbours) {
-        state = new ShardState(schema, group, new DiskRows(), neighbours);
+    RocksDbShard(EntitySchema<?> schema, String group, CrossShardPoisonJobTracker hostSuspects) {
+        state = new ShardState(schema, group, new DiskRows(), hostSuspects);
     }
 
     @Override

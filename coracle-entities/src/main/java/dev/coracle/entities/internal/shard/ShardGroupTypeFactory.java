@@ -23,8 +23,8 @@ public final class ShardGroupTypeFactory {
     private ShardGroupTypeFactory() {}
 
     public static GroupType<ShardRequest, ShardResponse, ShardStateMachine> onDisk(EntityType<?> type) {
-        CrossShardPoisonJobTracker neighbours = new CrossShardPoisonJobTracker(RETRYING_GROUP);
-        return of(type, group -> new RocksDbShard(EntitySchema.of(type), group, neighbours));
+        CrossShardPoisonJobTracker hostSuspects = new CrossShardPoisonJobTracker(RETRYING_GROUP);
+        return of(type, group -> new RocksDbShard(EntitySchema.of(type), group, hostSuspects));
     }
 
     /** Returns a group type that uses the given state machines, such as {@link InMemoryShard}s in a simulation. */

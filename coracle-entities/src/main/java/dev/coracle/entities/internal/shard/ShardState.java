@@ -44,7 +44,7 @@ public final class ShardState {
     public final ShardSchemas schemas;
     private final String group;
     private final RowStore rows;
-    private final CrossShardPoisonJobTracker neighbours;
+    private final CrossShardPoisonJobTracker hostSuspects;
 
     // These three fields are assigned only by setEnvironment, before the replica starts.
     ShardBatchBuilder batcher;
@@ -52,12 +52,12 @@ public final class ShardState {
     ShardTaskRunner tasks;
 
     /** A cached copy of the shard's metadata row. */
-    private volatile ShardMetadata head = ShardMetadata.NONE;
+    private volatile ShardMetadata metadata = ShardMetadata.NONE;
 
-    ShardState(EntitySchema<?> schema, String group, RowStore rows, CrossShardPoisonJobTracker neighbours) {
+    ShardState(EntitySchema<?> schema, String group, RowStore rows, CrossShardPoisonJobTracker hostSuspects) {
         this.group = group;
         this.rows = rows;
-        this.neighbours = neighbours;
+        this.hostSuspects = hostSuspects;
         schemas = new ShardSchemas(schema);
         setEnvironment(UnitTestShardEnvironment.empty());
     }
@@ -66,15 +66,15 @@ public final class ShardState {
         ServiceAndTaskHandlerRegistry services = environment
                 .attachment(ServiceAndTaskHandlerRegistry.class)
                 .orElseGet(ServiceAndTaskHandlerRegistry::new);
-        EntityHandlerRunner<?> rules =
+        EntityHandlerRunner<?> handlers =
                 new EntityHandlerRunner<>(schemas.type, schemas, group, services, environment::uniqueId);
         tasks = new ShardTaskRunner(schemas, group, rows, environment, services);
-        batcher = new ShardBatchBuilder(schemas, group, rules, services, tasks, rows, neighbours);
-        queries = new EntityQueryHandler(schemas, rules, rows);
+        batcher = new ShardBatchBuilder(schemas, group, handlers, services, tasks, rows, hostSuspects);
+        queries = new EntityQueryHandler(schemas, handlers, rows);
     }
 
     public ShardMetadata head() {
-        return head;
+        return metadata;
     }
 
     /**
@@ -82,28 +82,31 @@ public final class ShardState {
      * been replaced.
      */
     void load() {
-        head = Objects.requireNonNullElse(rows.get(RowKeys.head(), ShardMetadata.CODEC), ShardMetadata.NONE);
+        metadata = Objects.requireNonNullElse(rows.get(RowKeys.head(), ShardMetadata.CODEC), ShardMetadata.NONE);
         schemas.load(rows);
-        neighbours.note(group, head.progress());
+        hostSuspects.note(group, metadata.progress());
     }
 
     void close() {
-        neighbours.note(group, ShardCountersAndCursors.NONE);
+        hostSuspects.note(group, ShardCountersAndCursors.NONE);
     }
 
     void apply(ShardRequest input, Effects<ShardRequest> effects) {
         long index = effects.entry().index();
-        Check.that(index > Math.max(head.basis(), head.receivedIndex()), "entry %d is not newer than the rows", index);
+        Check.that(
+                index > Math.max(metadata.basis(), metadata.receivedIndex()),
+                "entry %d is not newer than the rows",
+                index);
         if (input instanceof Letter letter) {
             byte[] value = RowValueFormats.LETTER.encode(letter);
             write(
                     List.of(new Batch.Write(RowKeys.inbox(index), value)),
                     new ShardMetadata(
-                            head.basis(),
+                            metadata.basis(),
                             index,
-                            head.receivedBytes() + value.length,
-                            head.progress(),
-                            head.received() + 1));
+                            metadata.receivedBytes() + value.length,
+                            metadata.progress(),
+                            metadata.received() + 1));
         } else {
             accept((Batch) input, index, effects);
         }
@@ -111,11 +114,11 @@ public final class ShardState {
 
     private void accept(Batch batch, long index, Effects<ShardRequest> effects) {
         Check.that(
-                batch.basis() <= head.basis(),
+                batch.basis() <= metadata.basis(),
                 "this replica lacks the batch of entry %d, since its last is that of entry %d. Replace the replica, and skip no entry",
                 batch.basis(),
-                head.basis());
-        if (batch.basis() < head.basis()) {
+                metadata.basis());
+        if (batch.basis() < metadata.basis()) {
             throw new CommandRefusedException("another batch has changed the shard since the command ran");
         }
         if (!effects.areActive()) {
@@ -125,13 +128,17 @@ public final class ShardState {
         write(
                 batch.writes(),
                 new ShardMetadata(
-                        index, head.receivedIndex(), head.receivedBytes(), batch.progress(), head.received()));
+                        index,
+                        metadata.receivedIndex(),
+                        metadata.receivedBytes(),
+                        batch.progress(),
+                        metadata.received()));
         for (Batch.Write write : batch.writes()) {
             if (Arrays.equals(write.key(), SCHEMA_HISTORY)) {
                 schemas.load(rows);
             }
         }
-        neighbours.note(group, batch.progress());
+        hostSuspects.note(group, batch.progress());
         tasks.onApplied(batch);
         Map<String, Topic<byte[]>> topics = new HashMap<>();
         for (Batch.Emit emit : batch.events()) {
@@ -149,6 +156,6 @@ public final class ShardState {
         all.add(new Batch.Write(RowKeys.head(), ShardMetadata.CODEC.encode(next)));
         all.addAll(writes);
         rows.write(all);
-        head = next;
+        metadata = next;
     }
 }

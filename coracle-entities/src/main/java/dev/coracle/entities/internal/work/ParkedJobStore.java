@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
 public final class ParkedJobStore {
     private final UncommittedRowOverlay rows;
     private final DueTimeIndex retries;
-    private final BlockedMessageQueues lines;
+    private final BlockedMessageQueues blockedMessages;
     long count;
 
-    ParkedJobStore(UncommittedRowOverlay rows, DueTimeIndex retries, BlockedMessageQueues lines, long count) {
+    ParkedJobStore(UncommittedRowOverlay rows, DueTimeIndex retries, BlockedMessageQueues blockedMessages, long count) {
         this.rows = rows;
         this.retries = retries;
-        this.lines = lines;
+        this.blockedMessages = blockedMessages;
         this.count = count;
     }
 
@@ -34,7 +34,7 @@ public final class ParkedJobStore {
         } else {
             count++;
             if (work.blocksLine()) {
-                lines.block(id.key());
+                blockedMessages.block(id.key());
             }
         }
         rows.put(RowKeys.parked(id), RowValueFormats.PARKED.encode(work));
@@ -53,7 +53,7 @@ public final class ParkedJobStore {
             rows.delete(RowKeys.parked(id));
             retries.remove(work.retryMillis(), id.number());
             if (work.blocksLine()) {
-                lines.unblock(id.key());
+                blockedMessages.unblock(id.key());
             }
         }
     }

@@ -24,12 +24,12 @@ public final class ShardMessageInbox {
     long takenBytes;
     long taken;
 
-    ShardMessageInbox(ShardMetadata head, UncommittedRowOverlay rows) {
+    ShardMessageInbox(ShardMetadata metadata, UncommittedRowOverlay rows) {
         this.rows = rows;
-        receivedIndex = head.receivedIndex();
-        takenIndex = head.progress().takenIndex();
-        takenBytes = head.progress().takenBytes();
-        taken = head.progress().counts().taken();
+        receivedIndex = metadata.receivedIndex();
+        takenIndex = metadata.progress().takenIndex();
+        takenBytes = metadata.progress().takenBytes();
+        taken = metadata.progress().counts().taken();
     }
 
     public ShardRowPage.@Nullable Item first() {

@@ -21,11 +21,11 @@ public final class UncommittedBatchState {
     public final UncommittedRowOverlay rows;
     public final OutgoingEventsAndMessages outgoing = new OutgoingEventsAndMessages();
     public final ShardMessageInbox inbox;
-    public final BlockedMessageQueues lines;
+    public final BlockedMessageQueues blockedMessages;
     public final ParkedJobStore parking;
     public final EntityTimerStore timers;
     public final EntityTaskStore tasks;
-    public final ExpiredRowSweeper chores;
+    public final ExpiredRowSweeper sweeper;
     public final long nowMillis;
     public ShardCountersAndCursors.@Nullable Mark mark;
     public ShardFence fence;
@@ -40,17 +40,17 @@ public final class UncommittedBatchState {
      */
     public final DueTimeIndex pausedIndex;
 
-    private final ShardMetadata head;
+    private final ShardMetadata metadata;
     private final DueTimeIndex choreIndex;
     private long lastId;
 
-    public UncommittedBatchState(RowSource applied, ShardMetadata head, long nowMillis) {
-        ShardCountersAndCursors before = head.progress();
-        this.head = head;
+    public UncommittedBatchState(RowSource applied, ShardMetadata metadata, long nowMillis) {
+        ShardCountersAndCursors before = metadata.progress();
+        this.metadata = metadata;
         this.nowMillis = nowMillis;
         lastId = before.lastId();
         mark = before.mark();
-        fence = head.fence();
+        fence = metadata.fence();
         suspicions = new ArrayList<>(before.suspicions());
         rows = new UncommittedRowOverlay(applied);
         timerIndex = new DueTimeIndex(RowKeys.TIMERS, before.timers(), rows, nowMillis);
@@ -62,13 +62,13 @@ public final class UncommittedBatchState {
                 2 * RowValueFormats.Parked.PAUSED_MILLIS);
         lineIndex = new DueTimeIndex(RowKeys.LINES, before.lines(), rows, nowMillis);
         choreIndex = new DueTimeIndex(RowKeys.CHORES, before.chores(), rows, nowMillis);
-        inbox = new ShardMessageInbox(head, rows);
-        lines = new BlockedMessageQueues(
+        inbox = new ShardMessageInbox(metadata, rows);
+        blockedMessages = new BlockedMessageQueues(
                 rows, lineIndex, inbox, this::nextId, before.counts().inLines());
-        parking = new ParkedJobStore(rows, retryIndex, lines, before.parked());
+        parking = new ParkedJobStore(rows, retryIndex, blockedMessages, before.parked());
         timers = new EntityTimerStore(rows, timerIndex, parking, before.counts().timers());
         tasks = new EntityTaskStore(rows, parking, before.tasks());
-        chores = new ExpiredRowSweeper(
+        sweeper = new ExpiredRowSweeper(
                 rows,
                 choreIndex,
                 timers,
@@ -87,7 +87,7 @@ public final class UncommittedBatchState {
      * shard's failed or paused timers and messages.
      */
     public long waitingJobs(String entity) {
-        return head.received() - inbox.taken + lines.length(entity) + parking.count;
+        return metadata.received() - inbox.taken + blockedMessages.length(entity) + parking.count;
     }
 
     public long bytes() {
@@ -99,7 +99,7 @@ public final class UncommittedBatchState {
      * does not count, because commands that were rolled back also increase the counter.
      */
     public boolean hasChanges() {
-        return bytes() > 0 || !progress(head.progress().lastId()).equals(head.progress());
+        return bytes() > 0 || !progress(metadata.progress().lastId()).equals(metadata.progress());
     }
 
     /**
@@ -115,7 +115,7 @@ public final class UncommittedBatchState {
 
     public Batch toBatch() {
         return new Batch(
-                head.basis(), progress(lastId), List.copyOf(rows.writes()), outgoing.events, outgoing.messages);
+                metadata.basis(), progress(lastId), List.copyOf(rows.writes()), outgoing.events, outgoing.messages);
     }
 
     private ShardCountersAndCursors progress(long id) {
@@ -129,7 +129,7 @@ public final class UncommittedBatchState {
                 lineIndex.cursor(),
                 choreIndex.cursor(),
                 mark,
-                new ShardCountersAndCursors.Counts(timers.count, chores.keys, inbox.taken, lines.count),
+                new ShardCountersAndCursors.Counts(timers.count, sweeper.keys, inbox.taken, blockedMessages.count),
                 List.copyOf(suspicions),
                 tasks.counts,
                 fence.equals(ShardFence.NONE) ? null : fence);

@@ -15,8 +15,8 @@ import java.util.Queue;
 public final class ShardAccess {
     private ShardAccess() {}
 
-    public static ShardStateMachine onDisk(EntityType<?> type, String group, CrossShardPoisonJobTracker neighbours) {
-        return new RocksDbShard(EntitySchema.of(type), group, neighbours);
+    public static ShardStateMachine onDisk(EntityType<?> type, String group, CrossShardPoisonJobTracker hostSuspects) {
+        return new RocksDbShard(EntitySchema.of(type), group, hostSuspects);
     }
 
     public static RowSource rowsOf(ShardStateMachine shard) {

@@ -5,13 +5,13 @@ import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.effects.state.SideEffectDivergenceDetector;
-import dev.coracle.internal.effects.state.SideEffectDivergenceDetector.Mismatch;
+import dev.coracle.internal.effects.state.EffectDivergenceDetector;
+import dev.coracle.internal.effects.state.EffectDivergenceDetector.Mismatch;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
 import java.time.Duration;
@@ -82,11 +82,11 @@ public final class ChecksumMismatchResolver {
      */
     private record Poll(Mismatch mismatch, long membershipIndex, Set<Long> participants, Set<Long> differing) {}
 
-    private final SideEffectDivergenceDetector detector;
+    private final EffectDivergenceDetector detector;
     private final Supplier<Membership> membership;
     private final GroupAddressBook contacts;
     private final Caller caller;
-    private final OutboxAndTimerEntryProposer proposals;
+    private final EffectEntryProposer proposals;
     private final RetryAndDeadlineScheduler timer;
     private final Runnable onAccepted;
 
@@ -100,11 +100,11 @@ public final class ChecksumMismatchResolver {
     private int pollsSinceOffer;
 
     public ChecksumMismatchResolver(
-            SideEffectDivergenceDetector detector,
+            EffectDivergenceDetector detector,
             Supplier<Membership> membership,
             GroupAddressBook contacts,
             Caller caller,
-            OutboxAndTimerEntryProposer proposals,
+            EffectEntryProposer proposals,
             RetryAndDeadlineScheduler timer,
             Runnable onAccepted) {
         this.detector = detector;
@@ -164,7 +164,7 @@ public final class ChecksumMismatchResolver {
      * knows the current voters and the latest checksum.
      */
     private void pollLater(Mismatch mismatch, long delayNanos) {
-        MemberClockAndTimeouts timing = proposals.timing();
+        MemberTiming timing = proposals.timing();
         if (isOpen(mismatch)) {
             Reply<Long> next = ReplyCallbackFactory.of(
                     index -> {
@@ -198,7 +198,7 @@ public final class ChecksumMismatchResolver {
     }
 
     private void ask(Poll poll, long voter) {
-        MemberClockAndTimeouts timing = proposals.timing();
+        MemberTiming timing = proposals.timing();
         String address = Objects.requireNonNullElse(contacts.addressOf(voter), "");
         Duration timeout = GroupAddressBook.TIMEOUT.plusNanos(timing.electionNanos());
         byte[] request = RpcClientUtils.awaitAppliedRequest(voter, poll.mismatch.latestIndex(), timeout.toNanos());
@@ -222,7 +222,7 @@ public final class ChecksumMismatchResolver {
         } else if (pollsSinceOffer >= POLLS_PER_OFFER
                 && proposals.node().leader() == proposals.node().id()) {
             pollsSinceOffer = 0;
-            MemberClockAndTimeouts timing = proposals.timing();
+            MemberTiming timing = proposals.timing();
             Objects.requireNonNull(proposals.node().get())
                     .transferLeadership(
                             voter, timing.nanoTime() + 2 * timing.electionNanos(), ReplyCallbackFactory.ignored());

@@ -10,7 +10,7 @@ import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.raft.RawNode;
 import java.time.Duration;
 import java.util.List;
@@ -52,7 +52,7 @@ public final class ClockSkewMonitor {
 
     private final EntryTimestampClock clock;
     private final DeferredRaftNodeReference node;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
     private final ClockSkewPeerSelector peers;
     private final RetryAndDeadlineScheduler timer;
     private final ClockSkewLeaderTransfer handover;
@@ -76,7 +76,7 @@ public final class ClockSkewMonitor {
     private volatile boolean statusIsWanted;
 
     public ClockSkewMonitor(
-            OutboxAndTimerEntryProposer proposals,
+            EffectEntryProposer proposals,
             ClockSkewPeerSelector peers,
             RetryAndDeadlineScheduler timer,
             ClockSkewLeaderTransfer handover,

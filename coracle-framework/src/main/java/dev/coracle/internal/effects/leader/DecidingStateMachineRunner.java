@@ -9,8 +9,8 @@ import dev.coracle.internal.command.StateMachineCallTask;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.request.PausableLeaderBackgroundWork;
 import dev.coracle.internal.settings.CompatibilityVersion;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.state.RunningCommandTracker;
 import dev.coracle.node.Failure;
@@ -54,10 +54,10 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
      * in that batch.
      */
     public record Conditions(
-            OutboxAndTimerEnablementPolicy beginPolicy,
+            EffectEnablementPolicy beginPolicy,
             GroupDeletionFence closure,
-            OutboxAndTimerMemoryLimits limits,
-            OutboxAndTimerStatusReporter report,
+            EffectMemoryLimits limits,
+            EffectStatusReporter report,
             Supplier<CompatibilityVersion> requiredVersion,
             StateMachineLivenessProbe probe,
             Supplier<List<Member>> members) {}
@@ -66,12 +66,12 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
     private final Codec<C> commands;
     private final Conditions conditions;
     private final RunningCommandTracker tracker;
-    private final OutboxAndTimerEntryProposer proposals;
-    private final MemberClockAndTimeouts timing;
-    private final OutboxAndTimerThread worker;
+    private final EffectEntryProposer proposals;
+    private final MemberTiming timing;
+    private final EffectThread worker;
     private final Consumer<Throwable> stop;
     private final PendingLeaderCallQueue<R> calls;
-    private final LeaderWakeUpScheduler alarm;
+    private final LeaderWakeUpScheduler wakeUps;
 
     /**
      * True while a batch of calls is being prepared or handled, or its command is in flight. Only one batch is
@@ -108,8 +108,8 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
             MemberConfiguration<C, R, ?> settings,
             Conditions conditions,
             RunningCommandTracker tracker,
-            OutboxAndTimerEntryProposer proposals,
-            OutboxAndTimerThread worker,
+            EffectEntryProposer proposals,
+            EffectThread worker,
             Executor blockingExecutor,
             Consumer<Throwable> stop) {
         this.machine = machine;
@@ -121,7 +121,7 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
         commands = settings.commands;
         timing = proposals.timing();
         calls = new PendingLeaderCallQueue<>(timing, worker, settings.maxPendingBytes);
-        alarm = new LeaderWakeUpScheduler(timing, worker);
+        wakeUps = new LeaderWakeUpScheduler(timing, worker);
         machine.setEnvironment(new StateMachineMemberAdapter(settings, timing::nanoTime, blockingExecutor, this::wake));
     }
 
@@ -263,7 +263,7 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
             // The state machine's work was restricted, for example by a memory limit, so run it again after an election
             // timeout. The restriction may end without any change in this group, and nothing else would then wake the
             // state machine.
-            alarm.ringIn(timing.electionNanos(), this::wake);
+            wakeUps.ringIn(timing.electionNanos(), this::wake);
         }
         if (turn.closed) {
             calls.failWaiting(GroupDeletionFence.REFUSAL);
@@ -427,7 +427,7 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
 
         @Override
         public void wakeAt(Instant time) {
-            alarm.ringAt(time.toEpochMilli(), now.toEpochMilli(), DecidingStateMachineRunner.this::wake);
+            wakeUps.ringAt(time.toEpochMilli(), now.toEpochMilli(), DecidingStateMachineRunner.this::wake);
         }
     }
 
@@ -464,7 +464,7 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
 
         @Override
         public void refuseAsFull() {
-            OutboxAndTimerMemoryLimits limits = conditions.limits;
+            EffectMemoryLimits limits = conditions.limits;
             calls.refuse(waiting, conditions.report.overloaded(turn.roomBytes == 0 ? limits.backlog : limits.received));
         }
     }

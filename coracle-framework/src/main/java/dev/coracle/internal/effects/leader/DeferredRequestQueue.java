@@ -20,7 +20,7 @@ final class DeferredRequestQueue {
         void run(long deadlineNanos, Reply<@Nullable Object> reply);
     }
 
-    private final OutboxAndTimerEntryProposer proposals;
+    private final EffectEntryProposer proposals;
     private final RetryAndDeadlineScheduler timer;
     private final String subject;
     private final BooleanSupplier isMet;
@@ -42,7 +42,7 @@ final class DeferredRequestQueue {
      *     effects"
      */
     DeferredRequestQueue(
-            OutboxAndTimerEntryProposer proposals,
+            EffectEntryProposer proposals,
             RetryAndDeadlineScheduler timer,
             String subject,
             BooleanSupplier isMet,

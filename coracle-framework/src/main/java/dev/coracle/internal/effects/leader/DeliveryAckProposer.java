@@ -2,7 +2,7 @@ package dev.coracle.internal.effects.leader;
 
 import dev.coracle.effects.EffectId;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
-import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
+import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.effects.state.OutboxQueueId;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -31,8 +31,8 @@ final class DeliveryAckProposer {
      */
     private static final int ID_BYTES = 25;
 
-    private final OutboxAndTimerEntryProposer proposals;
-    private final OutboxAndTimerThread worker;
+    private final EffectEntryProposer proposals;
+    private final EffectThread worker;
 
     /**
      * The acknowledgements that have not been written to the log yet. They are kept in order of arrival, so that no
@@ -48,7 +48,7 @@ final class DeliveryAckProposer {
 
     private boolean busy;
 
-    DeliveryAckProposer(OutboxAndTimerEntryProposer proposals, OutboxAndTimerThread worker) {
+    DeliveryAckProposer(EffectEntryProposer proposals, EffectThread worker) {
         this.proposals = proposals;
         this.worker = worker;
     }
@@ -74,7 +74,7 @@ final class DeliveryAckProposer {
         busy = true;
         long restNanos = unlogged.isEmpty() ? REST_NANOS : 0;
         proposals.propose(
-                new OutboxAndTimerLogEntry.Acknowledge(mark, ids),
+                new EffectLogEntry.Acknowledge(mark, ids),
                 worker.<@Nullable Object>reply(applied -> rest(restNanos, again), failure -> {
                     ids.forEach(unlogged::putIfAbsent);
                     rest(RETRY_NANOS, again);

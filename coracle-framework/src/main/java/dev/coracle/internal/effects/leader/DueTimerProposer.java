@@ -1,9 +1,9 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
-import dev.coracle.internal.effects.state.OutboxAndTimerState;
-import dev.coracle.internal.effects.state.PendingSideEffect;
+import dev.coracle.internal.effects.state.EffectLogEntry;
+import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.effects.state.PendingEffect;
 import dev.coracle.node.Reply;
 import java.util.List;
 import java.util.Objects;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Fires each due timer by proposing a log entry for it. Runs only on the leader, and only on its
- * {@code OutboxAndTimerThread}.
+ * {@code EffectThread}.
  */
 public final class DueTimerProposer {
     private static final int MAX_IN_FLIGHT = 512;
@@ -26,14 +26,14 @@ public final class DueTimerProposer {
      */
     private static final int MAX_NAME_BYTES = 1024;
 
-    private final OutboxAndTimerState state;
-    private final GroupDeletionFence closure;
-    private final OutboxAndTimerMemoryLimits limits;
-    private final ProposalThrottle pacer;
-    private final OutboxAndTimerEntryProposer proposals;
-    private final OutboxAndTimerThread worker;
+    private final EffectState state;
+    private final GroupDeletionFence deletionFence;
+    private final EffectMemoryLimits limits;
+    private final ProposalThrottle throttle;
+    private final EffectEntryProposer proposals;
+    private final EffectThread worker;
 
-    private final LeaderWakeUpScheduler alarm;
+    private final LeaderWakeUpScheduler wakeUps;
 
     private boolean firing;
 
@@ -45,19 +45,19 @@ public final class DueTimerProposer {
     private int batchLimit = MAX_IN_FLIGHT;
 
     public DueTimerProposer(
-            OutboxAndTimerState state,
-            GroupDeletionFence closure,
-            OutboxAndTimerMemoryLimits limits,
-            ProposalThrottle pacer,
-            OutboxAndTimerEntryProposer proposals,
-            OutboxAndTimerThread worker) {
+            EffectState state,
+            GroupDeletionFence deletionFence,
+            EffectMemoryLimits limits,
+            ProposalThrottle throttle,
+            EffectEntryProposer proposals,
+            EffectThread worker) {
         this.state = state;
-        this.closure = closure;
+        this.deletionFence = deletionFence;
         this.limits = limits;
-        this.pacer = pacer;
+        this.throttle = throttle;
         this.proposals = proposals;
         this.worker = worker;
-        alarm = new LeaderWakeUpScheduler(proposals.timing(), worker);
+        wakeUps = new LeaderWakeUpScheduler(proposals.timing(), worker);
     }
 
     /**
@@ -74,15 +74,15 @@ public final class DueTimerProposer {
         }
         long nowMillis = proposals.nowMillis();
         if (firstMillis > nowMillis) {
-            alarm.ringAt(firstMillis, nowMillis, again);
-        } else if (limits.backlog.isFull() || closure.isComplete()) {
+            wakeUps.ringAt(firstMillis, nowMillis, again);
+        } else if (limits.backlog.isFull() || deletionFence.isComplete()) {
             // Timers cannot fire while the backlog of outgoing events and messages is full, or while the group is being
             // deleted. Check again later, because either condition can end without any change in this group's state.
-            alarm.ringIn(proposals.timing().electionNanos(), again);
+            wakeUps.ringIn(proposals.timing().electionNanos(), again);
         } else {
             long knownIndex = state.recordedIndex();
-            List<PendingSideEffect> due =
-                    state.dueTimers(nowMillis, (int) Math.max(1, Math.min(batchLimit, pacer.window())));
+            List<PendingEffect> due =
+                    state.dueTimers(nowMillis, (int) Math.max(1, Math.min(batchLimit, throttle.window())));
             if (!due.isEmpty()) {
                 fire(
                         due.stream()
@@ -93,14 +93,14 @@ public final class DueTimerProposer {
         }
     }
 
-    private OutboxAndTimerLogEntry entryFor(PendingSideEffect timer, PendingSideEffect first, long knownIndex) {
+    private EffectLogEntry entryFor(PendingEffect timer, PendingEffect first, long knownIndex) {
         return state.isRecording() && timer.name().length() <= MAX_NAME_BYTES
-                ? new OutboxAndTimerLogEntry.FireTimer(
+                ? new EffectLogEntry.FireTimer(
                         timer.name(), timer.id().index(), timer.timeMillis(), first.timeMillis(), knownIndex)
-                : new OutboxAndTimerLogEntry.Fire();
+                : new EffectLogEntry.Fire();
     }
 
-    private void fire(List<OutboxAndTimerLogEntry> entries, Runnable again) {
+    private void fire(List<EffectLogEntry> entries, Runnable again) {
         firing = true;
         AtomicInteger open = new AtomicInteger(entries.size());
         AtomicInteger fired = new AtomicInteger();
@@ -127,8 +127,8 @@ public final class DueTimerProposer {
                     countDown.run();
                 });
         long deadlineNanos = proposals.timing().requestDeadlineNanos();
-        for (OutboxAndTimerLogEntry entry : entries) {
-            pacer.submit(deadlineNanos, reply, turn -> proposals.propose(entry, deadlineNanos, turn));
+        for (EffectLogEntry entry : entries) {
+            throttle.submit(deadlineNanos, reply, turn -> proposals.propose(entry, deadlineNanos, turn));
         }
     }
 }

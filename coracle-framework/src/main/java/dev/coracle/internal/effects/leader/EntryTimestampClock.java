@@ -4,7 +4,7 @@ import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.RawNode;
@@ -51,7 +51,7 @@ public final class EntryTimestampClock {
     }
 
     private final DeferredRaftNodeReference node;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
     private final RetryAndDeadlineScheduler timer;
     private final long originNanos;
 
@@ -72,8 +72,7 @@ public final class EntryTimestampClock {
     private volatile boolean used;
     private Runnable check = () -> {};
 
-    public EntryTimestampClock(
-            DeferredRaftNodeReference node, MemberClockAndTimeouts timing, RetryAndDeadlineScheduler timer) {
+    public EntryTimestampClock(DeferredRaftNodeReference node, MemberTiming timing, RetryAndDeadlineScheduler timer) {
         this.node = node;
         this.timing = timing;
         this.timer = timer;

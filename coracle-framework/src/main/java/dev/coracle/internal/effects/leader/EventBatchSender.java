@@ -5,8 +5,8 @@ import dev.coracle.effects.Topic;
 import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
-import dev.coracle.internal.effects.state.OutboxAndTimerState;
-import dev.coracle.internal.effects.state.PendingSideEffect;
+import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.effects.state.PendingEffect;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.EventPublisherRegistration;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -54,7 +54,7 @@ public final class EventBatchSender implements OutboxBatchSender {
     }
 
     @Override
-    public void send(OutboxAndTimerState.Batch batch, Reply<DeliveryReceipt> reply) {
+    public void send(EffectState.Batch batch, Reply<DeliveryReceipt> reply) {
         String topic = batch.address().name();
         EventPublisherRegistration<?> publisher = publishers.get(topic);
         if (batch.origin().publishingCluster() != clusterId) {
@@ -71,11 +71,11 @@ public final class EventBatchSender implements OutboxBatchSender {
     }
 
     private static <T> void publish(
-            EventPublisherRegistration<T> target, OutboxAndTimerState.Batch batch, Reply<DeliveryReceipt> reply) {
+            EventPublisherRegistration<T> target, EffectState.Batch batch, Reply<DeliveryReceipt> reply) {
         try {
             String source = HexFormat.of().toHexDigits(batch.origin().identity());
             List<Event<T>> events = new ArrayList<>(batch.items().size());
-            for (PendingSideEffect item : batch.items()) {
+            for (PendingEffect item : batch.items()) {
                 T value = decode(target.topic(), item);
                 events.add(new Event<>(
                         source, batch.origin().group(), item.id(), Instant.ofEpochMilli(item.timeMillis()), value));
@@ -95,7 +95,7 @@ public final class EventBatchSender implements OutboxBatchSender {
     }
 
     /** Decodes an event from a copy of its bytes, so that the codec cannot modify the replicated state. */
-    private static <T> T decode(Topic<T> topic, PendingSideEffect item) {
+    private static <T> T decode(Topic<T> topic, PendingEffect item) {
         try {
             return topic.codec().decode(item.payload().clone());
         } catch (RuntimeException e) {

@@ -1,8 +1,8 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
-import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.EffectLogEntry;
+import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.util.concurrent.TimeUnit;
@@ -18,16 +18,16 @@ import org.jspecify.annotations.Nullable;
  * survives a change of leader.
  */
 public final class GroupDeletionFence {
-    static final Failure REFUSAL = ReplyCallbackFactory.refused(OutboxAndTimerState.CLOSED);
+    static final Failure REFUSAL = ReplyCallbackFactory.refused(EffectState.CLOSED);
 
     private record Local(boolean isComplete, long untilNanos) {}
 
-    private final OutboxAndTimerState state;
-    private final OutboxAndTimerEntryProposer proposals;
+    private final EffectState state;
+    private final EffectEntryProposer proposals;
     private final long clusterId;
     private volatile @Nullable Local local;
 
-    public GroupDeletionFence(OutboxAndTimerState state, OutboxAndTimerEntryProposer proposals, long clusterId) {
+    public GroupDeletionFence(EffectState state, EffectEntryProposer proposals, long clusterId) {
         this.state = state;
         this.proposals = proposals;
         this.clusterId = clusterId;
@@ -67,7 +67,7 @@ public final class GroupDeletionFence {
         long nowMillis = proposals.nowMillis();
         if (completely && state.isRecording() && !state.isClosed(nowMillis + millis / 2)) {
             proposals.propose(
-                    new OutboxAndTimerLogEntry.CloseGroup(nowMillis + millis, clusterId),
+                    new EffectLogEntry.CloseGroup(nowMillis + millis, clusterId),
                     deadlineNanos,
                     ReplyCallbackFactory.onDone(reply, applied -> next.run()));
         } else if (isKnown && state.isRecording()) {
@@ -82,8 +82,8 @@ public final class GroupDeletionFence {
      * or null if no entry is needed.
      */
     @Nullable
-    OutboxAndTimerLogEntry open() {
+    EffectLogEntry open() {
         local = null;
-        return state.isRecording() ? OutboxAndTimerLogEntry.CloseGroup.OPEN : null;
+        return state.isRecording() ? EffectLogEntry.CloseGroup.OPEN : null;
     }
 }

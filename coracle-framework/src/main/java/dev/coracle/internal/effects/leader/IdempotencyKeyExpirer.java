@@ -1,7 +1,7 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
-import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.EffectLogEntry;
+import dev.coracle.internal.effects.state.EffectState;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -23,14 +23,13 @@ public final class IdempotencyKeyExpirer {
     /** The maximum sleep time, which bounds the delay when the clock is set forward. */
     private static final long MAX_SLEEP_MILLIS = 60_000;
 
-    private final OutboxAndTimerState state;
-    private final OutboxAndTimerEntryProposer proposals;
-    private final OutboxAndTimerThread worker;
+    private final EffectState state;
+    private final EffectEntryProposer proposals;
+    private final EffectThread worker;
     private volatile boolean sleeping;
     private boolean proposing;
 
-    public IdempotencyKeyExpirer(
-            OutboxAndTimerState state, OutboxAndTimerEntryProposer proposals, OutboxAndTimerThread worker) {
+    public IdempotencyKeyExpirer(EffectState state, EffectEntryProposer proposals, EffectThread worker) {
         this.state = state;
         this.proposals = proposals;
         this.worker = worker;
@@ -61,7 +60,7 @@ public final class IdempotencyKeyExpirer {
                 again.run();
             };
             proposals.propose(
-                    new OutboxAndTimerLogEntry.ExpireKeys(KEYS_PER_ENTRY),
+                    new EffectLogEntry.ExpireKeys(KEYS_PER_ENTRY),
                     worker.<@Nullable Object>reply(
                             applied -> end.run(),
                             failure -> worker.schedule(end, proposals.timing().electionNanos())));

@@ -1,6 +1,6 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -8,13 +8,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * log entry, so this class checks for expired keys periodically. It runs on both leaders and followers. Thread-safe.
  */
 public final class IdempotencyKeyMemoryTracker {
-    private final OutboxAndTimerMemoryLimits limits;
-    private final OutboxAndTimerThread worker;
-    private final MemberClockAndTimeouts timing;
+    private final EffectMemoryLimits limits;
+    private final EffectThread worker;
+    private final MemberTiming timing;
     private final AtomicBoolean scheduled = new AtomicBoolean();
 
-    public IdempotencyKeyMemoryTracker(
-            OutboxAndTimerMemoryLimits limits, OutboxAndTimerThread worker, MemberClockAndTimeouts timing) {
+    public IdempotencyKeyMemoryTracker(EffectMemoryLimits limits, EffectThread worker, MemberTiming timing) {
         this.limits = limits;
         this.worker = worker;
         this.timing = timing;

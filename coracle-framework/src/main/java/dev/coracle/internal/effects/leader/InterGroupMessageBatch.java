@@ -5,7 +5,7 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.effects.state.PendingSideEffect;
+import dev.coracle.internal.effects.state.PendingEffect;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +29,7 @@ public record InterGroupMessageBatch(
         long mark,
         @Nullable EffectId predecessor,
         double fill,
-        List<PendingSideEffect> messages,
+        List<PendingEffect> messages,
         long senderCluster,
         long recipientCluster) {
     private static final int MIN_MESSAGE_BYTES = 24;
@@ -37,10 +37,10 @@ public record InterGroupMessageBatch(
     void write(ByteWriter out) {
         out.int64(sender).text(senderName).int64(mark).bool(predecessor != null);
         if (predecessor != null) {
-            PendingSideEffect.writeId(predecessor, out);
+            PendingEffect.writeId(predecessor, out);
         }
         out.int64(Double.doubleToLongBits(fill)).int32(messages.size());
-        messages.forEach(message -> PendingSideEffect.writeId(message.id(), out).bytes(message.payload()));
+        messages.forEach(message -> PendingEffect.writeId(message.id(), out).bytes(message.payload()));
         out.int64(senderCluster).int64(recipientCluster);
     }
 
@@ -49,11 +49,11 @@ public record InterGroupMessageBatch(
         String name = in.text("senderName");
         ByteReader.require(GroupNames.isGroup(name), "senderName", "must be the name of a group");
         long mark = in.int64("mark");
-        EffectId predecessor = in.bool("hasPredecessor") ? PendingSideEffect.readId(in) : null;
+        EffectId predecessor = in.bool("hasPredecessor") ? PendingEffect.readId(in) : null;
         double fill = Double.longBitsToDouble(in.int64("fill"));
-        List<PendingSideEffect> messages = new ArrayList<>();
+        List<PendingEffect> messages = new ArrayList<>();
         for (int left = in.count("messages", MIN_MESSAGE_BYTES); left > 0; left--) {
-            messages.add(new PendingSideEffect(PendingSideEffect.readId(in), 0, "", in.bytes("message")));
+            messages.add(new PendingEffect(PendingEffect.readId(in), 0, "", in.bytes("message")));
         }
         ByteReader.require(!messages.isEmpty(), "messages", "there must be at least one");
         boolean namesClusters = in.hasMore();

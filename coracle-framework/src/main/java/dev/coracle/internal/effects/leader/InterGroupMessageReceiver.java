@@ -7,10 +7,10 @@ import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
+import dev.coracle.internal.effects.state.EffectLogEntry;
+import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.MessagePayload;
-import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
-import dev.coracle.internal.effects.state.OutboxAndTimerState;
-import dev.coracle.internal.effects.state.PendingSideEffect;
+import dev.coracle.internal.effects.state.PendingEffect;
 import dev.coracle.internal.settings.CommandAppendPreconditions;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -34,35 +34,35 @@ import org.jspecify.annotations.Nullable;
  */
 public final class InterGroupMessageReceiver<C> {
     private final MemberConfiguration<C, ?, ?> settings;
-    private final OutboxAndTimerState state;
-    private final OutboxAndTimerEnablementPolicy beginPolicy;
+    private final EffectState state;
+    private final EffectEnablementPolicy beginPolicy;
     private final MessageRecipientIdRecorder addresses;
     private final MessageAckFetcher receipts;
-    private final GroupDeletionFence closure;
-    private final OutboxAndTimerMemoryLimits limits;
-    private final ProposalThrottle pacer;
-    private final OutboxAndTimerStatusReporter report;
-    private final OutboxAndTimerEntryProposer proposals;
+    private final GroupDeletionFence deletionFence;
+    private final EffectMemoryLimits limits;
+    private final ProposalThrottle throttle;
+    private final EffectStatusReporter report;
+    private final EffectEntryProposer proposals;
 
     public InterGroupMessageReceiver(
             MemberConfiguration<C, ?, ?> settings,
-            OutboxAndTimerState state,
-            OutboxAndTimerEnablementPolicy beginPolicy,
+            EffectState state,
+            EffectEnablementPolicy beginPolicy,
             MessageRecipientIdRecorder addresses,
             MessageAckFetcher receipts,
-            GroupDeletionFence closure,
-            OutboxAndTimerMemoryLimits limits,
-            ProposalThrottle pacer,
-            OutboxAndTimerStatusReporter report,
-            OutboxAndTimerEntryProposer proposals) {
+            GroupDeletionFence deletionFence,
+            EffectMemoryLimits limits,
+            ProposalThrottle throttle,
+            EffectStatusReporter report,
+            EffectEntryProposer proposals) {
         this.settings = settings;
         this.state = state;
         this.beginPolicy = beginPolicy;
         this.addresses = addresses;
         this.receipts = receipts;
-        this.closure = closure;
+        this.deletionFence = deletionFence;
         this.limits = limits;
-        this.pacer = pacer;
+        this.throttle = throttle;
         this.report = report;
         this.proposals = proposals;
     }
@@ -75,7 +75,7 @@ public final class InterGroupMessageReceiver<C> {
         // Look up the sender's last message that this group has applied. Acknowledging that message is safe even if
         // this leader is new and has not caught up, because an applied entry is always committed.
         DeliveryReceipt known = state.receiptFor(delivery.sender());
-        OutboxAndTimerMemoryLimits.Part full = fullFor(delivery, true);
+        EffectMemoryLimits.Part full = fullFor(delivery, true);
         Failure refusal = refusalOf(delivery);
         if (settings.group.isEmpty()) {
             reply.failed(ReplyCallbackFactory.refused("only the groups of a RaftHost take messages"));
@@ -101,10 +101,10 @@ public final class InterGroupMessageReceiver<C> {
             return ReplyCallbackFactory.refused(
                     "one of the two groups has been replaced or deleted, or the recipient's host has not heard of the sender yet");
         }
-        return closure.isComplete() ? GroupDeletionFence.REFUSAL : null;
+        return deletionFence.isComplete() ? GroupDeletionFence.REFUSAL : null;
     }
 
-    private boolean needsRoom(PendingSideEffect item) {
+    private boolean needsRoom(PendingEffect item) {
         try {
             MessagePayload message = MessagePayload.decode(item.payload());
             return message.isReturn() || check(message).room();
@@ -115,8 +115,8 @@ public final class InterGroupMessageReceiver<C> {
         }
     }
 
-    private OutboxAndTimerMemoryLimits.@Nullable Part fullFor(InterGroupMessageBatch delivery, boolean needsRoom) {
-        OutboxAndTimerMemoryLimits.Part full = limits.full(needsRoom);
+    private EffectMemoryLimits.@Nullable Part fullFor(InterGroupMessageBatch delivery, boolean needsRoom) {
+        EffectMemoryLimits.Part full = limits.full(needsRoom);
         return full != null
                         && limits.fill() > delivery.fill()
                         && !delivery.senderName().equals(settings.group)
@@ -126,11 +126,11 @@ public final class InterGroupMessageReceiver<C> {
 
     private void checkAndPropose(InterGroupMessageBatch delivery, long deadlineNanos, Reply<DeliveryReceipt> reply)
             throws MalformedException {
-        List<OutboxAndTimerLogEntry.Receive> entries = new ArrayList<>();
+        List<EffectLogEntry.Receive> entries = new ArrayList<>();
         Set<EffectId> addingNothing = new HashSet<>();
         CompatibilityVersion needed = CompatibilityVersion.NONE;
         EffectId predecessor = delivery.predecessor();
-        for (PendingSideEffect item : delivery.messages()) {
+        for (PendingEffect item : delivery.messages()) {
             MessagePayload message = MessagePayload.decode(item.payload());
             String refusal = "";
             try {
@@ -144,7 +144,7 @@ public final class InterGroupMessageReceiver<C> {
                 refusal = MessagePayload.shortened(String.valueOf(e.getMessage()));
                 refusal = refusal.isEmpty() ? "no reason is given" : refusal;
             }
-            entries.add(new OutboxAndTimerLogEntry.Receive(
+            entries.add(new EffectLogEntry.Receive(
                     delivery.mark(),
                     delivery.sender(),
                     delivery.senderName(),
@@ -172,17 +172,17 @@ public final class InterGroupMessageReceiver<C> {
      */
     private void propose(
             InterGroupMessageBatch delivery,
-            List<OutboxAndTimerLogEntry.Receive> entries,
+            List<EffectLogEntry.Receive> entries,
             Set<EffectId> addingNothing,
             long term,
             long deadlineNanos,
             Reply<DeliveryReceipt> reply) {
         Collector collector = new Collector(entries.size(), reply);
-        entries.forEach(entry -> pacer.submit(deadlineNanos, collector, turn -> {
+        entries.forEach(entry -> throttle.submit(deadlineNanos, collector, turn -> {
             // Once one message has failed, fail the rest too, because messages must be applied in order and without
             // gaps.
             Failure failure = collector.failure != null ? collector.failure : refusalOf(delivery);
-            OutboxAndTimerMemoryLimits.Part full =
+            EffectMemoryLimits.Part full =
                     failure == null ? fullFor(delivery, !addingNothing.contains(entry.id())) : null;
             if (failure != null) {
                 turn.failed(failure);

@@ -2,8 +2,8 @@ package dev.coracle.internal.effects.leader;
 
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
+import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.MessagePayload;
-import dev.coracle.internal.effects.state.OutboxAndTimerState;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.version.CommandVersionGate;
@@ -16,17 +16,17 @@ public final class InterGroupMessageSender implements OutboxBatchSender {
             "this group is a copy, and holds its events, timers and messages. `cluster effects --release` lets them go, and so repeats what the original has done";
 
     private final MessageRecipientIdRecorder addresses;
-    private final OutboxAndTimerEntryProposer proposals;
+    private final EffectEntryProposer proposals;
     private final CommandVersionGate gate;
-    private final OutboxAndTimerMemoryLimits limits;
+    private final EffectMemoryLimits limits;
     private final MessageGapTracker gaps;
 
     public InterGroupMessageSender(
             MessageRecipientIdRecorder addresses,
             MessageGapTracker gaps,
-            OutboxAndTimerEntryProposer proposals,
+            EffectEntryProposer proposals,
             CommandVersionGate gate,
-            OutboxAndTimerMemoryLimits limits) {
+            EffectMemoryLimits limits) {
         this.addresses = addresses;
         this.proposals = proposals;
         this.gate = gate;
@@ -35,7 +35,7 @@ public final class InterGroupMessageSender implements OutboxBatchSender {
     }
 
     @Override
-    public void send(OutboxAndTimerState.Batch batch, Reply<DeliveryReceipt> reply) {
+    public void send(EffectState.Batch batch, Reply<DeliveryReceipt> reply) {
         MessageRecipientIdRecorder.Target target = addresses.targetOf(batch.address());
         if (batch.origin().isHeldCopy()) {
             reply.failed(ReplyCallbackFactory.refused(HELD));
@@ -47,7 +47,7 @@ public final class InterGroupMessageSender implements OutboxBatchSender {
     }
 
     private void deliver(
-            OutboxAndTimerState.Batch batch, MessageRecipientIdRecorder.Target target, Reply<DeliveryReceipt> reply) {
+            EffectState.Batch batch, MessageRecipientIdRecorder.Target target, Reply<DeliveryReceipt> reply) {
         InterGroupMessageBatch delivery = new InterGroupMessageBatch(
                 batch.origin().identity(),
                 batch.origin().group(),
@@ -77,7 +77,7 @@ public final class InterGroupMessageSender implements OutboxBatchSender {
     }
 
     private void check(
-            OutboxAndTimerState.Batch batch,
+            EffectState.Batch batch,
             MessageRecipientIdRecorder.Target target,
             DeliveryReceipt receipt,
             Reply<DeliveryReceipt> reply) {

@@ -1,6 +1,6 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
@@ -13,13 +13,13 @@ final class LeaderWakeUpScheduler {
      */
     private static final long MAX_SLEEP_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
-    private final MemberClockAndTimeouts timing;
-    private final OutboxAndTimerThread worker;
+    private final MemberTiming timing;
+    private final EffectThread worker;
 
     /** The scheduled wake-up times on the monotonic clock, earliest first. Guarded by this. */
     private final Deque<Long> ringsAtNanos = new ArrayDeque<>();
 
-    LeaderWakeUpScheduler(MemberClockAndTimeouts timing, OutboxAndTimerThread worker) {
+    LeaderWakeUpScheduler(MemberTiming timing, EffectThread worker) {
         this.timing = timing;
         this.worker = worker;
     }

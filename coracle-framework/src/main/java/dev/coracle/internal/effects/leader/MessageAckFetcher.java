@@ -3,8 +3,8 @@ package dev.coracle.internal.effects.leader;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
-import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
-import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.EffectLogEntry;
+import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.OutboxQueueId;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.node.Failure;
@@ -22,9 +22,9 @@ import java.util.function.LongSupplier;
  * get the message back as undeliverable, although B has already handled it.
  */
 public final class MessageAckFetcher {
-    private final OutboxAndTimerState state;
+    private final EffectState state;
     private final MessageRecipientIdRecorder addresses;
-    private final OutboxAndTimerEntryProposer proposals;
+    private final EffectEntryProposer proposals;
     private final LongSupplier readyTerm;
 
     /**
@@ -34,9 +34,9 @@ public final class MessageAckFetcher {
      *     earlier leaders
      */
     public MessageAckFetcher(
-            OutboxAndTimerState state,
+            EffectState state,
             MessageRecipientIdRecorder addresses,
-            OutboxAndTimerEntryProposer proposals,
+            EffectEntryProposer proposals,
             LongSupplier readyTerm) {
         this.state = state;
         this.addresses = addresses;
@@ -92,8 +92,8 @@ public final class MessageAckFetcher {
                         proposals.node().id(),
                         "the recipient cannot reach the sender: " + failure.text())));
         long index = batch.messages().get(batch.messages().size() - 1).id().index();
-        OutboxAndTimerQueryTask<DeliveryReceipt> question = OutboxAndTimerQueryTask.receiptFor(
-                address.name(), state.origin().identity(), index);
+        EffectQueryTask<DeliveryReceipt> question =
+                EffectQueryTask.receiptFor(address.name(), state.origin().identity(), index);
         new RetryingRequest<>(target.route(), question, deadlineNanos, answer).begin();
     }
 
@@ -106,7 +106,7 @@ public final class MessageAckFetcher {
             // applying the acknowledgement could use up the original deadline on every retry, and the messages would
             // never be appended.
             proposals.propose(
-                    new OutboxAndTimerLogEntry.Acknowledge(receipt.mark(), Map.of(address, receipt.last())),
+                    new EffectLogEntry.Acknowledge(receipt.mark(), Map.of(address, receipt.last())),
                     ReplyCallbackFactory.onDone(
                             reply, applied -> next.accept(proposals.timing().requestDeadlineNanos())));
         }

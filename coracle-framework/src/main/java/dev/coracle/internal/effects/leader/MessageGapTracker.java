@@ -4,8 +4,8 @@ import dev.coracle.effects.EffectId;
 import dev.coracle.effects.Gap;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
-import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
-import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.EffectLogEntry;
+import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.OutboxQueueId;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.node.Reply;
@@ -25,11 +25,11 @@ public final class MessageGapTracker {
     static final String RECIPIENT_GONE = GAP
             + ": this one was restored or recovered, and the recipient is gone. Restore that from the same backup, or have the messages returned with `cluster effects --accept-gap`";
 
-    private record Found(long recipientCluster, OutboxAndTimerLogEntry.CloseGap ends) {}
+    private record Found(long recipientCluster, EffectLogEntry.CloseGap ends) {}
 
-    private final OutboxAndTimerState state;
+    private final EffectState state;
     private final MessageRecipientIdRecorder addresses;
-    private final OutboxAndTimerEntryProposer proposals;
+    private final EffectEntryProposer proposals;
 
     /**
      * The message gaps that this leader has found, by recipient name. In a gap, this group and the recipient disagree
@@ -37,8 +37,7 @@ public final class MessageGapTracker {
      */
     private final Map<String, Found> found = new ConcurrentSkipListMap<>();
 
-    public MessageGapTracker(
-            OutboxAndTimerState state, MessageRecipientIdRecorder addresses, OutboxAndTimerEntryProposer proposals) {
+    public MessageGapTracker(EffectState state, MessageRecipientIdRecorder addresses, EffectEntryProposer proposals) {
         this.state = state;
         this.addresses = addresses;
         this.proposals = proposals;
@@ -72,8 +71,7 @@ public final class MessageGapTracker {
             EffectId before = state.lastMessageUpTo(group, EffectId.NONE);
             new RetryingRequest<>(
                             target.route(),
-                            OutboxAndTimerQueryTask.receiptFor(
-                                    group, state.origin().identity()),
+                            EffectQueryTask.receiptFor(group, state.origin().identity()),
                             deadlineNanos,
                             ReplyCallbackFactory.<DeliveryReceipt>onDone(reply, receipt -> {
                                 EffectId delivered = state.lastMessageUpTo(group, receipt.last());
@@ -98,8 +96,7 @@ public final class MessageGapTracker {
                 group,
                 new Found(
                         target.recipientCluster(),
-                        new OutboxAndTimerLogEntry.CloseGap(
-                                group, state.lastMessageUpTo(group, receipt.last()), receipt)));
+                        new EffectLogEntry.CloseGap(group, state.lastMessageUpTo(group, receipt.last()), receipt)));
     }
 
     private boolean isOpen(Found gap) {
@@ -163,7 +160,7 @@ public final class MessageGapTracker {
         } else if (gap != null && state.isRecording()) {
             proposals.propose(gap.ends, deadlineNanos, reply);
         } else if (state.positions().delivered().containsKey(group)) {
-            proposals.propose(new OutboxAndTimerLogEntry.AcceptGap(group), deadlineNanos, reply);
+            proposals.propose(new EffectLogEntry.AcceptGap(group), deadlineNanos, reply);
         } else {
             reply.failed(ReplyCallbackFactory.refused("the sender knows of no message to \"" + group
                     + "\". Accept this gap when one waits, or after `cluster require --level 8`"));

@@ -6,9 +6,9 @@ import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
+import dev.coracle.internal.effects.state.EffectLogEntry;
+import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.MessagePayload;
-import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
-import dev.coracle.internal.effects.state.OutboxAndTimerState;
 import dev.coracle.internal.effects.state.OutboxQueueId;
 import dev.coracle.internal.effects.state.RecipientNameBinding;
 import dev.coracle.internal.request.LeaderRequestRouter;
@@ -33,10 +33,10 @@ public final class MessageRecipientIdRecorder {
     /** The route to a recipient, and the cluster IDs of the sender and the recipient. */
     record Target(LeaderRequestRouter route, long senderCluster, long recipientCluster) {}
 
-    private final OutboxAndTimerState state;
+    private final EffectState state;
     private final MessageRecipientLookup recipients;
-    private final OutboxAndTimerEntryProposer proposals;
-    private final OutboxAndTimerThread worker;
+    private final EffectEntryProposer proposals;
+    private final EffectThread worker;
     private final long ownCluster;
 
     /**
@@ -48,10 +48,10 @@ public final class MessageRecipientIdRecorder {
     private boolean sweeping;
 
     public MessageRecipientIdRecorder(
-            OutboxAndTimerState state,
+            EffectState state,
             MessageRecipientLookup recipients,
-            OutboxAndTimerEntryProposer proposals,
-            OutboxAndTimerThread worker,
+            EffectEntryProposer proposals,
+            EffectThread worker,
             long ownCluster) {
         this.state = state;
         this.recipients = recipients;
@@ -70,11 +70,11 @@ public final class MessageRecipientIdRecorder {
         String name = address.name();
         GroupCatalogueState catalogue = recipients.catalogue();
         GroupMetadata first = catalogue.first(GroupNames.setOf(name));
-        GroupMetadata row = catalogue.group(name);
+        GroupMetadata group = catalogue.group(name);
         RecipientNameBinding binding =
                 Objects.requireNonNullElse(state.bindingOf(GroupNames.setOf(name)), RecipientNameBinding.NONE);
         if (first == null
-                || row == null
+                || group == null
                 || address.kind() != OutboxQueueId.Kind.GROUP
                 || !isCurrent(state.origin().group(), ownCluster, catalogue)) {
             return null;
@@ -82,8 +82,8 @@ public final class MessageRecipientIdRecorder {
         boolean fits = binding.cluster() == recipients.clusterId()
                 ? binding.equals(bindingTo(first))
                 : !recipients.mayBeDeleted();
-        LeaderRequestRouter route = fits ? recipients.routeTo(row) : null;
-        return route == null ? null : new Target(route, ownCluster, row.clusterId());
+        LeaderRequestRouter route = fits ? recipients.routeTo(group) : null;
+        return route == null ? null : new Target(route, ownCluster, group.clusterId());
     }
 
     /** Returns whether a name still refers to the group with the given cluster ID. */
@@ -92,8 +92,8 @@ public final class MessageRecipientIdRecorder {
     }
 
     private static boolean isCurrent(String group, long cluster, GroupCatalogueState catalogue) {
-        GroupMetadata row = catalogue.group(group);
-        return row != null && row.clusterId() == cluster;
+        GroupMetadata metadata = catalogue.group(group);
+        return metadata != null && metadata.clusterId() == cluster;
     }
 
     /**
@@ -137,8 +137,7 @@ public final class MessageRecipientIdRecorder {
 
     private void correct(String name, long deadlineNanos, Reply<?> reply, Runnable next) {
         GroupCatalogueState catalogue = recipients.catalogue();
-        OutboxAndTimerLogEntry entry =
-                recipients.mayBeDeleted() && catalogue.has(name) ? correction(name, catalogue) : null;
+        EffectLogEntry entry = recipients.mayBeDeleted() && catalogue.has(name) ? correction(name, catalogue) : null;
         if (entry == null) {
             next.run();
         } else if (awaitsRestore(name, catalogue) && !mayForget(name)) {
@@ -165,7 +164,7 @@ public final class MessageRecipientIdRecorder {
      * Proposes a log entry that updates the group ID recorded for the recipient of a batch of messages. This is needed
      * after the recipient was created or deleted. Fails {@code reply} if the ID is already up to date.
      */
-    void update(OutboxAndTimerState.Batch batch, Reply<DeliveryReceipt> reply) {
+    void update(EffectState.Batch batch, Reply<DeliveryReceipt> reply) {
         String name = GroupNames.setOf(batch.address().name());
         GroupCatalogueState known = recipients.catalogue();
         GroupMetadata first = known.first(name);
@@ -183,7 +182,7 @@ public final class MessageRecipientIdRecorder {
         recipients.catchUp(ReplyCallbackFactory.of(
                 current -> propose(
                         !current.has(name) && isGone(name, batch, current)
-                                ? new OutboxAndTimerLogEntry.Abandon(name, RecipientNameBinding.NONE, batch.last())
+                                ? new EffectLogEntry.Abandon(name, RecipientNameBinding.NONE, batch.last())
                                 : correction(name, current),
                         reply),
                 failure -> {
@@ -195,13 +194,13 @@ public final class MessageRecipientIdRecorder {
                 }));
     }
 
-    private boolean isGone(String name, OutboxAndTimerState.Batch batch, GroupCatalogueState current) {
+    private boolean isGone(String name, EffectState.Batch batch, GroupCatalogueState current) {
         return current.deletions().declared().contains(name)
                 || recipients.isCreatedAtRunTime(
                         name, MessagePayload.typeOf(batch.items().get(0).payload()));
     }
 
-    private void propose(@Nullable OutboxAndTimerLogEntry entry, Reply<DeliveryReceipt> reply) {
+    private void propose(@Nullable EffectLogEntry entry, Reply<DeliveryReceipt> reply) {
         if (entry == null) {
             reply.failed(ReplyCallbackFactory.refused("the hosts have no such group; declare, create or restore it"));
         } else {
@@ -213,15 +212,15 @@ public final class MessageRecipientIdRecorder {
      * Returns the log entry that updates this group's record of a recipient to match the cluster's catalogue of groups.
      * Returns null if the record is already correct, or if the given catalogue is too stale to decide.
      */
-    private @Nullable OutboxAndTimerLogEntry correction(String name, GroupCatalogueState catalogue) {
+    private @Nullable EffectLogEntry correction(String name, GroupCatalogueState catalogue) {
         RecipientNameBinding binding = state.bindingOf(name);
         GroupMetadata first = catalogue.first(name);
         if (binding != null && isOfEarlierHosts(binding, first, catalogue)) {
-            return new OutboxAndTimerLogEntry.Bind(
+            return new EffectLogEntry.Bind(
                     name, 0, new RecipientNameBinding(~binding.cluster(), binding.group(), binding.senderCluster()));
         }
         if (binding != null && hasLostRecipient(name, binding, catalogue)) {
-            return new OutboxAndTimerLogEntry.Abandon(name, binding, EffectId.NONE);
+            return new EffectLogEntry.Abandon(name, binding, EffectId.NONE);
         }
         if (first == null) {
             return null;
@@ -231,9 +230,9 @@ public final class MessageRecipientIdRecorder {
             boolean isCurrent = binding != null
                     && binding.cluster() == recipients.clusterId()
                     && (binding.group() > first.id() || binding.equals(bindingTo(first)));
-            return isCurrent ? null : new OutboxAndTimerLogEntry.Bind(name, shards, bindingTo(first));
+            return isCurrent ? null : new EffectLogEntry.Bind(name, shards, bindingTo(first));
         }
-        return binding == null ? new OutboxAndTimerLogEntry.Resolve(name, shards) : null;
+        return binding == null ? new EffectLogEntry.Resolve(name, shards) : null;
     }
 
     /**
@@ -263,8 +262,8 @@ public final class MessageRecipientIdRecorder {
                 : binding.senderCluster() != ownCluster;
     }
 
-    private static boolean isRestored(@Nullable GroupMetadata row) {
-        return row != null && row.isRestored();
+    private static boolean isRestored(@Nullable GroupMetadata group) {
+        return group != null && group.isRestored();
     }
 
     /**
@@ -319,7 +318,7 @@ public final class MessageRecipientIdRecorder {
         if (sweeping || swept == catalogue.deleted() || !recipients.mayBeDeleted()) {
             return;
         }
-        List<OutboxAndTimerLogEntry> corrections = state.recipients().stream()
+        List<EffectLogEntry> corrections = state.recipients().stream()
                 .filter(name -> !awaitsRestore(name, catalogue) || mayForget(name))
                 .flatMap(name -> Stream.ofNullable(correction(name, catalogue)))
                 .limit(MAX_CORRECTIONS)

@@ -34,7 +34,7 @@ public record OutboxAdminClient(Sender sender, @Nullable OutboxAdminRequestHandl
     }
 
     /** Creates a client that sends tasks over an existing route to the group. */
-    public static OutboxAdminClient of(PendingRequestTracker requests, @Nullable OutboxAdminRequestHandler control) {
+    public static OutboxAdminClient of(PendingRequestTracker requests, @Nullable OutboxAdminRequestHandler admin) {
         return new OutboxAdminClient(
                 new Sender() {
                     @Override
@@ -56,7 +56,7 @@ public record OutboxAdminClient(Sender sender, @Nullable OutboxAdminRequestHandl
                         return promise;
                     }
                 },
-                control);
+                admin);
     }
 
     /** Wraps a reply so that, if the leader's version does not support the task, the failure message says so. */
@@ -81,25 +81,21 @@ public record OutboxAdminClient(Sender sender, @Nullable OutboxAdminRequestHandl
 
     @Override
     public CompletableFuture<List<PendingTimer>> timers(int limit) {
-        if (limit < 1 || limit > OutboxAndTimerQueryTask.MAX_TIMERS) {
-            throw new IllegalArgumentException(
-                    "limit: " + limit + " must be from 1 to " + OutboxAndTimerQueryTask.MAX_TIMERS);
+        if (limit < 1 || limit > EffectQueryTask.MAX_TIMERS) {
+            throw new IllegalArgumentException("limit: " + limit + " must be from 1 to " + EffectQueryTask.MAX_TIMERS);
         }
-        return ask(OutboxAndTimerQueryTask.TIMERS, "", new EffectId(0, limit, 0));
+        return ask(EffectQueryTask.TIMERS, "", new EffectId(0, limit, 0));
     }
 
     @Override
     public CompletableFuture<Long> countEvents(String topic, EffectId upTo) {
         return ask(
-                OutboxAndTimerQueryTask.EVENT_COUNT,
-                GroupNames.require("topic", topic),
-                Objects.requireNonNull(upTo, "upTo"));
+                EffectQueryTask.EVENT_COUNT, GroupNames.require("topic", topic), Objects.requireNonNull(upTo, "upTo"));
     }
 
-    private <T> CompletableFuture<T> ask(OutboxAndTimerQueryTask.Question<T> question, String name, EffectId id) {
+    private <T> CompletableFuture<T> ask(EffectQueryTask.Question<T> question, String name, EffectId id) {
         return sender.send(
-                new OutboxAndTimerQueryTask<>(question, name, id, control == null ? null : control.state()),
-                answer -> answer);
+                new EffectQueryTask<>(question, name, id, control == null ? null : control.state()), answer -> answer);
     }
 
     @Override

@@ -3,8 +3,8 @@ package dev.coracle.internal.effects.leader;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
-import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.EffectLogEntry;
+import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.OutboxQueueId;
 import dev.coracle.node.Reply;
 import java.util.Map;
@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
  * applied its log. Thread-safe.
  */
 public record OutboxAdminRequestHandler(
-        OutboxAndTimerState state,
-        OutboxAndTimerStatusReporter report,
-        OutboxAndTimerEnablementPolicy beginPolicy,
+        EffectState state,
+        EffectStatusReporter report,
+        EffectEnablementPolicy beginPolicy,
         MessageGapTracker gaps,
         GroupDeletionFence closure,
-        OutboxAndTimerEntryProposer proposals,
+        EffectEntryProposer proposals,
         Runnable wakeLeader,
         long clusterId) {
     private static final long MAX_CLOSURE_MILLIS = TimeUnit.MINUTES.toMillis(2);
@@ -41,15 +41,13 @@ public record OutboxAdminRequestHandler(
         Reply<@Nullable Object> applied = ReplyCallbackFactory.onDone(reply, result -> answer.run());
         switch (task.action()) {
             case STATUS -> answer.run();
-            case RELEASE -> log(new OutboxAndTimerLogEntry.Release(clusterId), deadlineNanos, applied);
+            case RELEASE -> log(new EffectLogEntry.Release(clusterId), deadlineNanos, applied);
             case DROP ->
                 log(
-                        new OutboxAndTimerLogEntry.Acknowledge(
-                                0, Map.of(OutboxQueueId.ofTopic(task.name()), task.id())),
+                        new EffectLogEntry.Acknowledge(0, Map.of(OutboxQueueId.ofTopic(task.name()), task.id())),
                         deadlineNanos,
                         applied);
-            case MARK ->
-                log(new OutboxAndTimerLogEntry.Acknowledge(task.id().index(), Map.of()), deadlineNanos, applied);
+            case MARK -> log(new EffectLogEntry.Acknowledge(task.id().index(), Map.of()), deadlineNanos, applied);
             case COMPARE -> gaps.compare(task.name(), deadlineNanos, reply, answer);
             case ACCEPT_GAP -> gaps.accept(task.name(), deadlineNanos, applied);
             case REFUSE_COMMANDS, CLOSE ->
@@ -63,7 +61,7 @@ public record OutboxAdminRequestHandler(
         }
     }
 
-    private void log(@Nullable OutboxAndTimerLogEntry entry, long deadlineNanos, Reply<@Nullable Object> reply) {
+    private void log(@Nullable EffectLogEntry entry, long deadlineNanos, Reply<@Nullable Object> reply) {
         if (entry != null && state.origin().hasBegun()) {
             proposals.propose(entry, deadlineNanos, reply);
         } else {

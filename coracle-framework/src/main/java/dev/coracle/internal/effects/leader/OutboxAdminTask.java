@@ -5,7 +5,7 @@ import dev.coracle.effects.EffectsStatus;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.effects.state.PendingSideEffect;
+import dev.coracle.internal.effects.state.PendingEffect;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.rpc.CallKind;
@@ -69,16 +69,16 @@ public record OutboxAdminTask(
 
     @Override
     public void write(ByteWriter out) {
-        PendingSideEffect.writeId(id, out.text(action.name()).text(name));
+        PendingEffect.writeId(id, out.text(action.name()).text(name));
     }
 
-    public static OutboxAdminTask read(ByteReader in, OutboxAdminRequestHandler control) throws MalformedException {
+    public static OutboxAdminTask read(ByteReader in, OutboxAdminRequestHandler admin) throws MalformedException {
         String text = in.text("action");
         Action action = Stream.of(Action.values())
                 .filter(known -> known.name().equals(text))
                 .findFirst()
                 .orElseThrow(() -> new MalformedException("action", "it is not known here, update this node"));
-        return new OutboxAdminTask(action, in.text("name"), PendingSideEffect.readId(in), control);
+        return new OutboxAdminTask(action, in.text("name"), PendingEffect.readId(in), admin);
     }
 
     @Override
@@ -91,11 +91,11 @@ public record OutboxAdminTask(
 
     @Override
     public void writeResult(EffectsStatus status, ByteWriter out) {
-        OutboxAndTimerReportCodec.write(status, out);
+        EffectReportCodec.write(status, out);
     }
 
     @Override
     public EffectsStatus readResult(ByteReader in) throws MalformedException {
-        return OutboxAndTimerReportCodec.readStatus(in);
+        return EffectReportCodec.readStatus(in);
     }
 }

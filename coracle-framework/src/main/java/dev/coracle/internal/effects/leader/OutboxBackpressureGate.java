@@ -1,8 +1,8 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
-import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.EffectLogEntry;
+import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.request.CommandAdmissionGate;
 import dev.coracle.internal.settings.CommandAppendPreconditions;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -19,13 +19,13 @@ import org.jspecify.annotations.Nullable;
  * commands until effects are enabled, and refuses them while the pending effects exceed a memory limit.
  */
 public final class OutboxBackpressureGate implements CommandAdmissionGate {
-    private final OutboxAndTimerState state;
-    private final OutboxAndTimerEnablementPolicy beginPolicy;
-    private final GroupDeletionFence closure;
-    private final OutboxAndTimerMemoryLimits limits;
-    private final ProposalThrottle pacer;
-    private final OutboxAndTimerStatusReporter report;
-    private final Clock calendar;
+    private final EffectState state;
+    private final EffectEnablementPolicy beginPolicy;
+    private final GroupDeletionFence deletionFence;
+    private final EffectMemoryLimits limits;
+    private final ProposalThrottle throttle;
+    private final EffectStatusReporter report;
+    private final Clock wallClock;
     private final EntryTimestampClock clock;
     private final long keepKeysMillis;
     private final boolean isNative;
@@ -38,22 +38,22 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
     private final int maxProposalBytes;
 
     public OutboxBackpressureGate(
-            OutboxAndTimerState state,
-            OutboxAndTimerEnablementPolicy beginPolicy,
-            GroupDeletionFence closure,
-            OutboxAndTimerMemoryLimits limits,
-            ProposalThrottle pacer,
-            OutboxAndTimerStatusReporter report,
+            EffectState state,
+            EffectEnablementPolicy beginPolicy,
+            GroupDeletionFence deletionFence,
+            EffectMemoryLimits limits,
+            ProposalThrottle throttle,
+            EffectStatusReporter report,
             MemberConfiguration<?, ?, ?> settings,
             LogFormat format,
-            OutboxAndTimerEntryProposer proposals) {
+            EffectEntryProposer proposals) {
         this.state = state;
         this.beginPolicy = beginPolicy;
-        this.closure = closure;
+        this.deletionFence = deletionFence;
         this.limits = limits;
-        this.pacer = pacer;
+        this.throttle = throttle;
         this.report = report;
-        calendar = proposals.timing().clock();
+        wallClock = proposals.timing().clock();
         clock = proposals.clock();
         keepKeysMillis = settings.keepKeys.toMillis();
         isNative = format instanceof CoracleLogFormat;
@@ -77,15 +77,15 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
             reply.failed(ReplyCallbackFactory.failure(
                     Failure.Kind.TOO_LARGE,
                     "data: " + bytes + " bytes, must not exceed maxProposalBytes " + maxProposalBytes));
-        } else if (!beginPolicy.isRelevant() && !pacer.isUsed() && !hasKey(data)) {
+        } else if (!beginPolicy.isRelevant() && !throttle.isUsed() && !hasKey(data)) {
             beginPolicy.beforePlainCommand(
-                    needed.version(), deadlineNanos, reply, () -> propose.propose(data, calendar.timeMillis(), reply));
+                    needed.version(), deadlineNanos, reply, () -> propose.propose(data, wallClock.timeMillis(), reply));
         } else if (hasRoom(data, needed, reply)) {
             beginPolicy.beforeCommand(
                     needed.version(),
                     deadlineNanos,
                     reply,
-                    () -> pacer.submit(deadlineNanos, reply, turn -> {
+                    () -> throttle.submit(deadlineNanos, reply, turn -> {
                         if (hasRoom(data, needed, turn)) {
                             stamp(data, deadlineNanos, turn, propose);
                         }
@@ -98,11 +98,11 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
      * fails {@code reply} and returns false.
      */
     private boolean hasRoom(byte[] data, CommandAppendPreconditions needed, Reply<?> reply) {
-        if (closure.refusesCommands()) {
+        if (deletionFence.refusesCommands()) {
             reply.failed(GroupDeletionFence.REFUSAL);
             return false;
         }
-        OutboxAndTimerMemoryLimits.Part full = fullFor(data, needed);
+        EffectMemoryLimits.Part full = fullFor(data, needed);
         if (full != null) {
             reply.failed(report.overloaded(full));
         }
@@ -114,13 +114,13 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
      * known idempotency key is always accepted, because it uses no more memory and its caller must get the result. If
      * the limit on idempotency keys is reached, a new key is accepted only if an expired key can make room for it.
      */
-    private OutboxAndTimerMemoryLimits.@Nullable Part fullFor(byte[] data, CommandAppendPreconditions needed) {
-        OutboxAndTimerMemoryLimits.Part full = limits.full(needed.room());
+    private EffectMemoryLimits.@Nullable Part fullFor(byte[] data, CommandAppendPreconditions needed) {
+        EffectMemoryLimits.Part full = limits.full(needed.room());
         if (!hasKey(data) || (full == null && !limits.keys.isFull())) {
             return full;
         }
         long nowMillis = clock.estimateMillis();
-        if (state.hasKey(OutboxAndTimerLogEntry.Keyed.nameIn(data), nowMillis)) {
+        if (state.hasKey(EffectLogEntry.Keyed.nameIn(data), nowMillis)) {
             return null;
         }
         return full != null || state.counts().firstExpiryMillis() <= nowMillis ? full : limits.keys;
@@ -133,7 +133,7 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
         } else {
             // Events, messages and timers are not enabled yet, so the other members may run a version that cannot
             // report its time. Use the local clock without comparing it to theirs.
-            propose.propose(data, calendar.timeMillis(), reply);
+            propose.propose(data, wallClock.timeMillis(), reply);
         }
     }
 
@@ -143,7 +143,7 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
     }
 
     private byte[] entryOf(byte[] data, long nowMillis) {
-        return hasKey(data) ? OutboxAndTimerLogEntry.Keyed.withExpiry(data, nowMillis + keepKeysMillis) : data;
+        return hasKey(data) ? EffectLogEntry.Keyed.withExpiry(data, nowMillis + keepKeysMillis) : data;
     }
 
     /**

@@ -1,7 +1,7 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.internal.effects.state.DeliveryReceipt;
-import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.node.Reply;
 
 /** Delivers the pending events or messages of an outbox to a publisher or to another group. */
@@ -10,5 +10,5 @@ interface OutboxBatchSender {
      * Sends a batch without blocking, and completes the reply once, on any thread. The reply may succeed only if it
      * acknowledges at least one item of the batch, or if the outbox has been emptied.
      */
-    void send(OutboxAndTimerState.Batch batch, Reply<DeliveryReceipt> reply);
+    void send(EffectState.Batch batch, Reply<DeliveryReceipt> reply);
 }

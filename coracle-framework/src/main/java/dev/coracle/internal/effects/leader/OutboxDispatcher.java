@@ -4,10 +4,10 @@ import dev.coracle.effects.EffectId;
 import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
+import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.MessagePayload;
-import dev.coracle.internal.effects.state.OutboxAndTimerState;
 import dev.coracle.internal.effects.state.OutboxQueueId;
-import dev.coracle.internal.effects.state.PendingSideEffect;
+import dev.coracle.internal.effects.state.PendingEffect;
 import dev.coracle.node.Failure;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -51,21 +51,21 @@ public final class OutboxDispatcher {
      */
     private record Problem(EffectId last, String text) {}
 
-    private final OutboxAndTimerState state;
+    private final EffectState state;
     private final OutboxBatchSender publishers;
     private final OutboxBatchSender messages;
     private final DeliveryAckProposer acknowledgements;
-    private final OutboxAndTimerThread worker;
+    private final EffectThread worker;
     private final MemberLogger log;
     private final Map<OutboxQueueId, Progress> outboxes = new HashMap<>();
     private final Map<OutboxQueueId, Problem> problems = new ConcurrentHashMap<>();
 
     public OutboxDispatcher(
-            OutboxAndTimerState state,
+            EffectState state,
             EventBatchSender publishers,
             InterGroupMessageSender messages,
-            OutboxAndTimerEntryProposer proposals,
-            OutboxAndTimerThread worker,
+            EffectEntryProposer proposals,
+            EffectThread worker,
             MemberLogger log) {
         this.state = state;
         this.publishers = publishers;
@@ -95,7 +95,7 @@ public final class OutboxDispatcher {
         for (OutboxQueueId address : state.pendingAddresses()) {
             pending.add(address);
             Progress progress = outboxes.computeIfAbsent(address, absent -> new Progress());
-            OutboxAndTimerState.Batch batch =
+            EffectState.Batch batch =
                     progress.busy ? null : state.batchAfter(address, progress.confirmed, progress.batchBytes);
             if (batch != null) {
                 progress.busy = true;
@@ -112,8 +112,7 @@ public final class OutboxDispatcher {
         acknowledgements.advance(again);
     }
 
-    private void onReceipt(
-            OutboxAndTimerState.Batch batch, Progress progress, DeliveryReceipt receipt, Runnable again) {
+    private void onReceipt(EffectState.Batch batch, Progress progress, DeliveryReceipt receipt, Runnable again) {
         OutboxQueueId address = batch.address();
         if (progress.batchBytes < BATCH_BYTES) {
             progress.batchBytes = Math.min(BATCH_BYTES, 2 * Math.max(progress.batchBytes, bytesOf(batch)));
@@ -128,11 +127,11 @@ public final class OutboxDispatcher {
         again.run();
     }
 
-    private static long bytesOf(OutboxAndTimerState.Batch batch) {
-        return batch.items().stream().mapToLong(PendingSideEffect::bytes).sum();
+    private static long bytesOf(EffectState.Batch batch) {
+        return batch.items().stream().mapToLong(PendingEffect::bytes).sum();
     }
 
-    private void onFailure(OutboxAndTimerState.Batch batch, Progress progress, Failure failure, Runnable again) {
+    private void onFailure(EffectState.Batch batch, Progress progress, Failure failure, Runnable again) {
         OutboxQueueId address = batch.address();
         if (address.kind() == OutboxQueueId.Kind.TOPIC) {
             // Shrink the next batch. After the first failure, halve it, in case the receiver limits the request size.
@@ -148,7 +147,7 @@ public final class OutboxDispatcher {
         problems.put(address, new Problem(batch.last(), problem));
         long pauseNanos = Math.max(FIRST_PAUSE_NANOS, Math.min(2 * progress.pauseNanos, MAX_PAUSE_NANOS));
         if (pauseNanos == MAX_PAUSE_NANOS && progress.pauseNanos < MAX_PAUSE_NANOS) {
-            log.delay(OutboxAndTimerStatusReporter.nameOf(address) + " wait: " + problem);
+            log.delay(EffectStatusReporter.nameOf(address) + " wait: " + problem);
         }
         progress.pauseNanos = pauseNanos;
         worker.schedule(

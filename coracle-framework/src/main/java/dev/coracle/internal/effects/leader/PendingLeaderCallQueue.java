@@ -4,7 +4,7 @@ import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.command.StateMachineCallTask;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.rpc.MemberList;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Check;
@@ -46,8 +46,8 @@ final class PendingLeaderCallQueue<R extends @Nullable Object> {
 
     record Answered<R extends @Nullable Object>(Waiting<R> call, R answer) {}
 
-    private final MemberClockAndTimeouts timing;
-    private final OutboxAndTimerThread worker;
+    private final MemberTiming timing;
+    private final EffectThread worker;
     private final long maxBytes;
 
     // The following fields are guarded by this object's lock.
@@ -62,7 +62,7 @@ final class PendingLeaderCallQueue<R extends @Nullable Object> {
     /** The term in which this member is the leader, or 0 if it is not. Written under the lock. */
     private volatile long term;
 
-    PendingLeaderCallQueue(MemberClockAndTimeouts timing, OutboxAndTimerThread worker, long maxBytes) {
+    PendingLeaderCallQueue(MemberTiming timing, EffectThread worker, long maxBytes) {
         this.timing = timing;
         this.worker = worker;
         this.maxBytes = maxBytes;

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  *
  * <p>The memory that a command needs for its events, messages and timers is unknown until the command is applied.
- * Without this throttle, a burst of small commands could all be admitted by the {@link OutboxAndTimerMemoryLimits}, and
+ * Without this throttle, a burst of small commands could all be admitted by the {@link EffectMemoryLimits}, and
  * then fill every member's heap. A queued request is checked against the memory limits when it leaves the queue.
  *
  * <p>The queue is bounded, because each caller limits its own pending requests.
@@ -55,9 +55,9 @@ public final class ProposalThrottle {
 
     private record Waiting(long deadlineNanos, Reply<@Nullable Object> reply, Consumer<Reply<@Nullable Object>> step) {}
 
-    private final OutboxAndTimerMemoryLimits limits;
-    private final OutboxAndTimerEntryProposer proposals;
-    private final OutboxAndTimerThread worker;
+    private final EffectMemoryLimits limits;
+    private final EffectEntryProposer proposals;
+    private final EffectThread worker;
     private final MemberLogger log;
 
     // The requests that are waiting to be proposed. Guarded by this.
@@ -94,10 +94,7 @@ public final class ProposalThrottle {
     private volatile boolean used;
 
     public ProposalThrottle(
-            OutboxAndTimerMemoryLimits limits,
-            OutboxAndTimerEntryProposer proposals,
-            OutboxAndTimerThread worker,
-            MemberLogger log) {
+            EffectMemoryLimits limits, EffectEntryProposer proposals, EffectThread worker, MemberLogger log) {
         this.limits = limits;
         this.proposals = proposals;
         this.worker = worker;

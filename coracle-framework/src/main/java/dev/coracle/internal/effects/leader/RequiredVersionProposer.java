@@ -1,12 +1,12 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
-import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.EffectLogEntry;
+import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.settings.CompatibilityVersion;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.version.CommandVersionGate;
 import dev.coracle.internal.version.MemberVersionProvider;
 import dev.coracle.node.Failure;
@@ -22,12 +22,12 @@ import org.jspecify.annotations.Nullable;
  * or 9. Thread-safe, except for {@link #advance}.
  */
 public final class RequiredVersionProposer {
-    private final OutboxAndTimerState state;
+    private final EffectState state;
     private final Supplier<CompatibilityVersion> logged;
     private final MemberVersionProvider versions;
     private final CommandVersionGate gate;
-    private final OutboxAndTimerEntryProposer proposals;
-    private final OutboxAndTimerThread worker;
+    private final EffectEntryProposer proposals;
+    private final EffectThread worker;
     private final DeferredRequestQueue upToDate;
 
     /**
@@ -57,14 +57,14 @@ public final class RequiredVersionProposer {
      * @param logged supplies the minimum version that the group's log requires, as of the last applied entry
      */
     public RequiredVersionProposer(
-            OutboxAndTimerState state,
+            EffectState state,
             MemberConfiguration<?, ?, ?> settings,
             Supplier<CompatibilityVersion> logged,
             MemberVersionProvider versions,
             CommandVersionGate gate,
-            OutboxAndTimerEntryProposer proposals,
+            EffectEntryProposer proposals,
             RetryAndDeadlineScheduler timer,
-            OutboxAndTimerThread worker) {
+            EffectThread worker) {
         this.state = state;
         this.logged = logged;
         this.versions = versions;
@@ -93,21 +93,21 @@ public final class RequiredVersionProposer {
      * Returns the log entry that switches this group to the data format version that the cluster requires, or null if
      * no switch is needed.
      */
-    private @Nullable OutboxAndTimerLogEntry nextSwitch() {
+    private @Nullable EffectLogEntry nextSwitch() {
         if (!state.isUsed() || state.isNormalizing()) {
             return null;
         }
         CompatibilityVersion required = gate.required();
         if (required.covers(CompatibilityVersion.NORMALIZED_EFFECTS)) {
-            return new OutboxAndTimerLogEntry.StartNormalizing();
+            return new EffectLogEntry.StartNormalizing();
         }
         return !state.isRecording() && required.covers(CompatibilityVersion.RECORDED_EFFECTS)
-                ? new OutboxAndTimerLogEntry.StartRecording()
+                ? new EffectLogEntry.StartRecording()
                 : null;
     }
 
     private void logNext(long deadlineNanos, Reply<@Nullable Object> reply) {
-        OutboxAndTimerLogEntry entry = nextSwitch();
+        EffectLogEntry entry = nextSwitch();
         if (entry != null) {
             proposals.propose(entry, deadlineNanos, reply);
         } else {
@@ -156,7 +156,7 @@ public final class RequiredVersionProposer {
             next.run();
             return;
         }
-        MemberClockAndTimeouts timing = proposals.timing();
+        MemberTiming timing = proposals.timing();
         versions.askFounders(founded -> {
             awaitsOperator = founded.filter(CompatibilityVersion::isNone).isPresent();
             if (founded.isPresent() && !founded.get().isNone()) {
@@ -197,7 +197,7 @@ public final class RequiredVersionProposer {
 
     /**
      * Makes one attempt to record the cluster's required version in the group's log, even if no request needs that
-     * version yet. Called on the leader's {@code OutboxAndTimerThread}.
+     * version yet. Called on the leader's {@code EffectThread}.
      */
     void advance(Runnable again) {
         if (hasWork()) {

@@ -29,15 +29,14 @@ public final class StateMachineLivenessProbe {
 
     private final Supplier<List<Member>> members;
     private final Caller caller;
-    private final OutboxAndTimerEntryProposer proposals;
+    private final EffectEntryProposer proposals;
 
     private List<CompletableFuture<byte[]>> replies = List.of();
     private long askedTerm;
     private long askedNanos;
     private long askedSlot;
 
-    public StateMachineLivenessProbe(
-            Supplier<List<Member>> members, Caller caller, OutboxAndTimerEntryProposer proposals) {
+    public StateMachineLivenessProbe(Supplier<List<Member>> members, Caller caller, EffectEntryProposer proposals) {
         this.members = members;
         this.caller = caller;
         this.proposals = proposals;

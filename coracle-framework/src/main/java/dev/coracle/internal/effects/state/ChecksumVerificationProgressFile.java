@@ -20,7 +20,7 @@ public interface ChecksumVerificationProgressFile {
     record Range(long after, long last) {
         public static final Range EMPTY = new Range(0, 0);
 
-        public boolean covers(OutboxAndTimerLogEntry.Digest entry) {
+        public boolean covers(EffectLogEntry.Digest entry) {
             return after <= entry.after() && entry.last() <= last;
         }
     }

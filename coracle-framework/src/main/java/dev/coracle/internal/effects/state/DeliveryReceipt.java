@@ -15,10 +15,10 @@ public record DeliveryReceipt(EffectId last, long mark) {
     public static final DeliveryReceipt NONE = new DeliveryReceipt(EffectId.NONE, 0);
 
     public ByteWriter write(ByteWriter out) {
-        return PendingSideEffect.writeId(last, out).int64(mark);
+        return PendingEffect.writeId(last, out).int64(mark);
     }
 
     public static DeliveryReceipt read(ByteReader in) throws MalformedException {
-        return new DeliveryReceipt(PendingSideEffect.readId(in), in.int64("mark"));
+        return new DeliveryReceipt(PendingEffect.readId(in), in.int64("mark"));
     }
 }

@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
 final class DueTimeOrderedSet {
     /** A timer or idempotency key, with its index in the insertion-ordered list {@link #inOrderOfIds}. */
     private static final class Slot implements Comparable<Slot> {
-        final PendingSideEffect item;
+        final PendingEffect item;
         int place;
 
-        Slot(PendingSideEffect item, int place) {
+        Slot(PendingEffect item, int place) {
             this.item = item;
             this.place = place;
         }
@@ -64,7 +64,7 @@ final class DueTimeOrderedSet {
     }
 
     @Nullable
-    PendingSideEffect get(String name) {
+    PendingEffect get(String name) {
         Slot slot = byName.get(name);
         return slot == null ? null : slot.item;
     }
@@ -75,15 +75,15 @@ final class DueTimeOrderedSet {
     }
 
     /** Returns the items in the order of their times. */
-    Stream<PendingSideEffect> stream() {
+    Stream<PendingEffect> stream() {
         return byTime.stream().map(slot -> slot.item);
     }
 
     /**
      * Returns up to {@code limit} of the earliest items, and stops at the first item that does not meet the condition.
      */
-    List<PendingSideEffect> first(int limit, Predicate<PendingSideEffect> condition) {
-        List<PendingSideEffect> found = new ArrayList<>();
+    List<PendingEffect> first(int limit, Predicate<PendingEffect> condition) {
+        List<PendingEffect> found = new ArrayList<>();
         for (Slot slot : byTime) {
             if (found.size() == limit || !condition.test(slot.item)) {
                 break;
@@ -98,7 +98,7 @@ final class DueTimeOrderedSet {
      * removed or replaced, or if it must wait for an earlier timer.
      */
     @Nullable
-    PendingSideEffect take(OutboxAndTimerLogEntry.FireTimer fire) {
+    PendingEffect take(EffectLogEntry.FireTimer fire) {
         Slot slot = byName.get(fire.name());
         if (slot == null || slot.item.id().index() != fire.index()) {
             return null;
@@ -125,11 +125,11 @@ final class DueTimeOrderedSet {
     }
 
     private static Slot after(long timeMillis) {
-        return new Slot(new PendingSideEffect(EffectId.NONE, timeMillis, "", new byte[0]), Integer.MAX_VALUE);
+        return new Slot(new PendingEffect(EffectId.NONE, timeMillis, "", new byte[0]), Integer.MAX_VALUE);
     }
 
     /** Adds an item whose ID is greater than all others, and replaces any item of the same name. */
-    void put(PendingSideEffect item) {
+    void put(PendingEffect item) {
         remove(item.name());
         Slot slot = new Slot(item, inOrderOfIds.size());
         inOrderOfIds.add(slot);
@@ -141,8 +141,8 @@ final class DueTimeOrderedSet {
 
     /** Removes and returns the earliest item if it is due, and otherwise returns null. */
     @Nullable
-    PendingSideEffect takeDue(long nowMillis) {
-        PendingSideEffect first = byTime.isEmpty() ? null : byTime.first().item;
+    PendingEffect takeDue(long nowMillis) {
+        PendingEffect first = byTime.isEmpty() ? null : byTime.first().item;
         if (first == null || first.timeMillis() > nowMillis) {
             return null;
         }
@@ -175,7 +175,7 @@ final class DueTimeOrderedSet {
         }
     }
 
-    OutboxAndTimerSnapshotSection pin() {
+    EffectSnapshotSection pin() {
         int count = size();
         List<@Nullable Slot> pinned = new ArrayList<>(inOrderOfIds);
         return out -> {
@@ -190,7 +190,7 @@ final class DueTimeOrderedSet {
 
     void read(DataInputStream in) throws IOException {
         for (int left = in.readInt(); left > 0; left--) {
-            put(PendingSideEffect.read(in));
+            put(PendingEffect.read(in));
         }
     }
 }

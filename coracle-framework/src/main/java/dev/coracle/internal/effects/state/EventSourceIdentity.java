@@ -8,7 +8,7 @@ import java.io.IOException;
  * Identifies a group as the source of its effects (events and messages), so that receivers can tell sources apart.
  *
  * @param identity a random number that identifies the group. It is nonzero once the group has logged
- *     {@link OutboxAndTimerLogEntry.Begin}
+ *     {@link EffectLogEntry.Begin}
  * @param group the name that the group had when the number was chosen; empty for a standalone {@code Raft}
  * @param active true if the group's commands can have effects, and false if the group only receives messages
  * @param publishingCluster the ID of the cluster that may publish the group's events; a restored cluster has a

@@ -71,7 +71,7 @@ final class GroupOutboxRegistry {
                         .sum();
     }
 
-    void add(OutboxQueueId address, PendingSideEffect item) {
+    void add(OutboxQueueId address, PendingEffect item) {
         outboxes.computeIfAbsent(address, absent -> new OutboxQueue()).add(item);
         bytes += item.bytes();
     }
@@ -93,7 +93,7 @@ final class GroupOutboxRegistry {
      * recipient disagree on which message was delivered last. Does nothing if the gap has changed since the operator
      * saw it, or if the recipient is no longer known.
      */
-    void closeGap(OutboxAndTimerLogEntry.CloseGap gap) {
+    void closeGap(EffectLogEntry.CloseGap gap) {
         OutboxQueueId address = OutboxQueueId.ofGroup(gap.group());
         if (shards.containsKey(GroupNames.setOf(gap.group()))) {
             OutboxQueue outbox = outboxes.computeIfAbsent(address, absent -> new OutboxQueue());
@@ -112,7 +112,7 @@ final class GroupOutboxRegistry {
         shards.putIfAbsent(recipient, count);
         OutboxQueue waiting = outboxes.remove(new OutboxQueueId(OutboxQueueId.Kind.UNRESOLVED, recipient));
         for (int place = 0; waiting != null && place < waiting.size(); place++) {
-            PendingSideEffect item = waiting.get(place);
+            PendingEffect item = waiting.get(place);
             bytes -= item.bytes();
             add(addressOf(recipient, MessagePayload.keyHashOf(item.payload())), item);
         }
@@ -135,13 +135,13 @@ final class GroupOutboxRegistry {
     }
 
     /**
-     * Applies an {@link OutboxAndTimerLogEntry.Abandon} entry, which ends delivery to a recipient. Removes and returns
+     * Applies an {@link EffectLogEntry.Abandon} entry, which ends delivery to a recipient. Removes and returns
      * the undelivered messages to that recipient. If the recipient's name has not been resolved to a group yet,
      * messages with an ID above {@code last} are kept. Does nothing if the name no longer refers to the group
      * {@code expected}.
      */
-    List<PendingSideEffect> abandon(String recipient, RecipientNameBinding expected, EffectId last) {
-        List<PendingSideEffect> removed = new ArrayList<>();
+    List<PendingEffect> abandon(String recipient, RecipientNameBinding expected, EffectId last) {
+        List<PendingEffect> removed = new ArrayList<>();
         if (!bindingOf(recipient).equals(expected)) {
             return removed;
         }
@@ -150,7 +150,7 @@ final class GroupOutboxRegistry {
         for (OutboxQueueId address : addressesOf(recipient, count)) {
             OutboxQueue outbox = outboxes.remove(address);
             for (int place = 0; outbox != null && place < outbox.size(); place++) {
-                PendingSideEffect item = outbox.get(place);
+                PendingEffect item = outbox.get(place);
                 bytes -= item.bytes();
                 if (count == null && item.id().isAfter(last)) {
                     add(address, item);
@@ -192,9 +192,9 @@ final class GroupOutboxRegistry {
         bytes = outboxes.values().stream().mapToLong(OutboxQueue::bytes).sum();
     }
 
-    OutboxAndTimerSnapshotSection pin() {
+    EffectSnapshotSection pin() {
         Map<String, Integer> counts = new TreeMap<>(shards);
-        Map<OutboxQueueId, OutboxAndTimerSnapshotSection> pinned = new TreeMap<>();
+        Map<OutboxQueueId, EffectSnapshotSection> pinned = new TreeMap<>();
         outboxes.forEach((address, outbox) -> pinned.put(address, outbox.pin()));
         return out -> {
             out.writeInt(counts.size());
@@ -203,7 +203,7 @@ final class GroupOutboxRegistry {
                 out.writeInt(recipient.getValue());
             }
             out.writeInt(pinned.size());
-            for (Map.Entry<OutboxQueueId, OutboxAndTimerSnapshotSection> outbox : pinned.entrySet()) {
+            for (Map.Entry<OutboxQueueId, EffectSnapshotSection> outbox : pinned.entrySet()) {
                 out.writeByte(outbox.getKey().kind().number());
                 out.writeUTF(outbox.getKey().name());
                 outbox.getValue().write(out);

@@ -7,7 +7,7 @@ import dev.coracle.effects.EffectId;
 import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.state.ClientSessionTable;
-import dev.coracle.internal.state.OutboxAndTimerStateHandler;
+import dev.coracle.internal.state.EffectStateHandler;
 import dev.coracle.node.Failure;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -32,32 +32,29 @@ final class IdempotentCommandApplier<R extends @Nullable Object> {
     private static final byte RESULT_GONE = 3;
     private static final int HEAD_BYTES = Long.BYTES + 1;
 
-    private final OutboxAndTimerState state;
+    private final EffectState state;
     private final MemberLogger log;
     private final Function<R, byte[]> encodeResult;
 
-    IdempotentCommandApplier(OutboxAndTimerState state, Codec<R> results, MemberLogger log) {
+    IdempotentCommandApplier(EffectState state, Codec<R> results, MemberLogger log) {
         this.log = log;
         this.state = state;
         this.encodeResult = results::encode;
     }
 
     ClientSessionTable.Outcome apply(
-            EntryInfo entry,
-            long term,
-            OutboxAndTimerLogEntry.Keyed keyed,
-            OutboxAndTimerStateHandler.Commands<R> commands) {
-        long nowMillis = OutboxAndTimerEntryApplier.millisOf(entry);
-        String name = PendingSideEffect.nameOf(keyed.key());
+            EntryInfo entry, long term, EffectLogEntry.Keyed keyed, EffectStateHandler.Commands<R> commands) {
+        long nowMillis = EffectEntryApplier.millisOf(entry);
+        String name = PendingEffect.nameOf(keyed.key());
         long fingerprint = fingerprint(keyed.command());
-        PendingSideEffect known = state.keys.get(name);
+        PendingEffect known = state.keys.get(name);
         if (known != null && known.timeMillis() > nowMillis) {
             return repeat(known, fingerprint);
         }
         if (state.isClosed(nowMillis)) {
             // The group refuses commands because it is about to be deleted. Do not store this refusal under the
             // idempotency key: the deletion may still fail, and a retry of the command must then be able to succeed.
-            return new ClientSessionTable.Outcome.Refused(Failure.Kind.REFUSED_CONFIG, OutboxAndTimerState.CLOSED);
+            return new ClientSessionTable.Outcome.Refused(Failure.Kind.REFUSED_CONFIG, EffectState.CLOSED);
         }
         ClientSessionTable.Outcome outcome;
         byte[] payload;
@@ -72,13 +69,11 @@ final class IdempotentCommandApplier<R extends @Nullable Object> {
                     REFUSED,
                     MessagePayload.shortened(e.getMessage()).getBytes(StandardCharsets.UTF_8));
         }
-        keep(
-                new PendingSideEffect(new EffectId(term, entry.index(), 0), keyed.expiryMillis(), name, payload),
-                nowMillis);
+        keep(new PendingEffect(new EffectId(term, entry.index(), 0), keyed.expiryMillis(), name, payload), nowMillis);
         return outcome;
     }
 
-    private void keep(PendingSideEffect key, long nowMillis) {
+    private void keep(PendingEffect key, long nowMillis) {
         synchronized (state) {
             expire(nowMillis, MAX_REMOVALS);
             state.keys.put(key);
@@ -117,7 +112,7 @@ final class IdempotentCommandApplier<R extends @Nullable Object> {
                 .array();
     }
 
-    private static ClientSessionTable.Outcome repeat(PendingSideEffect key, long fingerprint) {
+    private static ClientSessionTable.Outcome repeat(PendingEffect key, long fingerprint) {
         byte[] payload = key.payload();
         long index = key.id().index();
         if (ByteBuffer.wrap(payload).getLong() != fingerprint) {

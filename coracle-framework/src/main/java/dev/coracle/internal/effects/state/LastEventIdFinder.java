@@ -68,8 +68,7 @@ public final class LastEventIdFinder {
         }
         last = entry.id();
         try {
-            if (data[0] == EntryEnvelope.EFFECTS
-                    && OutboxAndTimerLogEntry.decode(data) instanceof OutboxAndTimerLogEntry.Begin begin) {
+            if (data[0] == EntryEnvelope.EFFECTS && EffectLogEntry.decode(data) instanceof EffectLogEntry.Begin begin) {
                 origin = new EventSourceIdentity(
                         origin.hasBegunAs(begin.group()) ? origin.identity() : begin.identity(),
                         begin.group(),

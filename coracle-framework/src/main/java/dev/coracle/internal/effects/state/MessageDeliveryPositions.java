@@ -18,19 +18,19 @@ import java.util.TreeMap;
 public record MessageDeliveryPositions(long identity, Map<String, EffectId> delivered, Map<Long, EffectId> received) {
     public void write(ByteWriter out) {
         out.int64(identity).int32(delivered.size());
-        delivered.forEach((group, id) -> PendingSideEffect.writeId(id, out.text(group)));
+        delivered.forEach((group, id) -> PendingEffect.writeId(id, out.text(group)));
         out.int32(received.size());
-        received.forEach((sender, id) -> PendingSideEffect.writeId(id, out.int64(sender)));
+        received.forEach((sender, id) -> PendingEffect.writeId(id, out.int64(sender)));
     }
 
     public static MessageDeliveryPositions read(ByteReader in) throws MalformedException {
         MessageDeliveryPositions read =
                 new MessageDeliveryPositions(in.int64("identity"), new TreeMap<>(), new TreeMap<>());
         for (int left = in.count("delivered", 1); left > 0; left--) {
-            read.delivered.put(in.text("group"), PendingSideEffect.readId(in));
+            read.delivered.put(in.text("group"), PendingEffect.readId(in));
         }
         for (int left = in.count("received", 1); left > 0; left--) {
-            read.received.put(in.int64("sender"), PendingSideEffect.readId(in));
+            read.received.put(in.int64("sender"), PendingEffect.readId(in));
         }
         return read;
     }

@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The payload of a message that one group sends to another. It is stored in a {@link PendingSideEffect} until it is
+ * The payload of a message that one group sends to another. It is stored in a {@link PendingEffect} until it is
  * delivered.
  *
  * @param keyHash the hash of the message's key, which selects the recipient's shard; -1 if the message has no key

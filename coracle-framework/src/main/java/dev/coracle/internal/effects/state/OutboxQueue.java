@@ -18,7 +18,7 @@ final class OutboxQueue {
      * The queued events or messages. The pending ones start at index {@link #first}, and earlier slots are null. Their
      * IDs are ascending and greater than {@link #acknowledged}.
      */
-    private final ArrayList<@Nullable PendingSideEffect> items = new ArrayList<>();
+    private final ArrayList<@Nullable PendingEffect> items = new ArrayList<>();
 
     private int first;
     private long bytes;
@@ -44,11 +44,11 @@ final class OutboxQueue {
     }
 
     /** Returns the item at a position, where 0 is the oldest pending item. */
-    PendingSideEffect get(int place) {
+    PendingEffect get(int place) {
         return Objects.requireNonNull(items.get(first + place));
     }
 
-    void add(PendingSideEffect item) {
+    void add(PendingEffect item) {
         Check.that(
                 item.id().isAfter(before(size())),
                 "an effect of entry %d is out of order",
@@ -124,15 +124,15 @@ final class OutboxQueue {
         acceptsGap = true;
     }
 
-    OutboxAndTimerSnapshotSection pin() {
-        List<@Nullable PendingSideEffect> pinned = new ArrayList<>(items).subList(first, items.size());
+    EffectSnapshotSection pin() {
+        List<@Nullable PendingEffect> pinned = new ArrayList<>(items).subList(first, items.size());
         EffectId last = acknowledged;
         boolean gap = acceptsGap;
         return out -> {
-            PendingSideEffect.writeId(last, out);
+            PendingEffect.writeId(last, out);
             out.writeBoolean(gap);
             out.writeInt(pinned.size());
-            for (PendingSideEffect item : pinned) {
+            for (PendingEffect item : pinned) {
                 Objects.requireNonNull(item).write(out);
             }
         };
@@ -140,10 +140,10 @@ final class OutboxQueue {
 
     static OutboxQueue read(DataInputStream in) throws IOException {
         OutboxQueue outbox = new OutboxQueue();
-        outbox.acknowledged = PendingSideEffect.readId(in);
+        outbox.acknowledged = PendingEffect.readId(in);
         outbox.acceptsGap = in.readBoolean();
         for (int left = in.readInt(); left > 0; left--) {
-            PendingSideEffect item = PendingSideEffect.read(in);
+            PendingEffect item = PendingEffect.read(in);
             if (!item.id().isAfter(outbox.before(outbox.size()))) {
                 throw new IOException("the snapshot's effect " + item.id() + " is out of order");
             }

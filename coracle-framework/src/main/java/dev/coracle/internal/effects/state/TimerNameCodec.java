@@ -28,11 +28,11 @@ public final class TimerNameCodec {
     static String of(String name) {
         byte[] bytes = name.getBytes(StandardCharsets.UTF_8);
         if (new String(bytes, StandardCharsets.UTF_8).equals(name)) {
-            return OF_COMMAND + PendingSideEffect.nameOf(bytes);
+            return OF_COMMAND + PendingEffect.nameOf(bytes);
         }
         ByteBuffer chars = ByteBuffer.allocate(Character.BYTES * name.length());
         chars.asCharBuffer().put(name);
-        return OF_MALFORMED_NAME + PendingSideEffect.nameOf(chars.array());
+        return OF_MALFORMED_NAME + PendingEffect.nameOf(chars.array());
     }
 
     /**
@@ -43,7 +43,7 @@ public final class TimerNameCodec {
         if (kept.isEmpty() || kept.startsWith(OF_RETURN)) {
             return "(the return of a message)";
         }
-        byte[] bytes = PendingSideEffect.bytesOf(kept.substring(1));
+        byte[] bytes = PendingEffect.bytesOf(kept.substring(1));
         return MessagePayload.shortened(
                 new String(bytes, kept.startsWith(OF_COMMAND) ? StandardCharsets.UTF_8 : StandardCharsets.UTF_16BE));
     }

@@ -30,7 +30,7 @@ public record GroupAdminOperations(
     public static GroupAdminOperations of(
             DeferredRaftNodeReference root,
             long clusterId,
-            GroupCatalogueUpdater editor,
+            GroupCatalogueUpdater updater,
             LocalReplicaRegistry replicas,
             GroupTypeRegistry types,
             HostWideReplicaStorage files,
@@ -39,20 +39,20 @@ public record GroupAdminOperations(
             Caller caller,
             long seed) {
         long host = root.id();
-        GroupLeaderTaskSender leaders = new GroupLeaderTaskSender(editor, replicas::routeTo);
+        GroupLeaderTaskSender leaders = new GroupLeaderTaskSender(updater, replicas::routeTo);
         // No locking is needed: all users of this generator run on the root group's worker thread.
         SplittableRandom random = new SplittableRandom(seed);
-        SurvivingReplicaVerifier survivors = new SurvivingReplicaVerifier(host, editor, replicas, files, diskWorker);
+        SurvivingReplicaVerifier survivors = new SurvivingReplicaVerifier(host, updater, replicas, files, diskWorker);
         return new GroupAdminOperations(
-                new GroupCreator(editor, replicas, types, random),
-                new GroupDeleter(editor, leaders, replicas::hasEffects),
-                new ReplicaRepair(host, editor, replicas),
+                new GroupCreator(updater, replicas, types, random),
+                new GroupDeleter(updater, leaders, replicas::hasEffects),
+                new ReplicaRepair(host, updater, replicas),
                 survivors,
-                new GroupRecoverer(host, editor, survivors, contacts, caller, random),
-                new RestorePlanner(editor, types, random),
-                new RestoredLogReceiver(host, editor, replicas, files, diskWorker),
+                new GroupRecoverer(host, updater, survivors, contacts, caller, random),
+                new RestorePlanner(updater, types, random),
+                new RestoredLogReceiver(host, updater, replicas, files, diskWorker),
                 new MessageGapMonitor(
-                        editor,
+                        updater,
                         leaders,
                         replicas::hasEffects,
                         () -> root.leader() == host,

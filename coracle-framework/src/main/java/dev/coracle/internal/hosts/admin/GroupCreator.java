@@ -55,7 +55,7 @@ public final class GroupCreator {
         }
     }
 
-    private final GroupCatalogueUpdater editor;
+    private final GroupCatalogueUpdater updater;
     private final LocalReplicaRegistry replicas;
     private final GroupTypeRegistry types;
     private final RandomGenerator random;
@@ -67,11 +67,11 @@ public final class GroupCreator {
     private boolean busy;
 
     GroupCreator(
-            GroupCatalogueUpdater editor,
+            GroupCatalogueUpdater updater,
             LocalReplicaRegistry replicas,
             GroupTypeRegistry types,
             RandomGenerator random) {
-        this.editor = editor;
+        this.updater = updater;
         this.replicas = replicas;
         this.types = types;
         this.random = random;
@@ -82,7 +82,7 @@ public final class GroupCreator {
      * commands.
      */
     public void create(String name, String type, long deadlineNanos, Reply<VoidResult> reply) {
-        Reply<VoidResult> counted = editor.bounded(
+        Reply<VoidResult> counted = updater.bounded(
                 deadlineNanos,
                 ReplyCallbackFactory.of(
                         done -> {
@@ -99,13 +99,13 @@ public final class GroupCreator {
             return;
         }
         try {
-            long leftNanos = deadlineNanos - editor.timing().nanoTime();
+            long leftNanos = deadlineNanos - updater.timing().nanoTime();
             GroupDeclaration group = new GroupDeclaration(name, 0, NewGroupPreconditions.traitsOf(type, types), 0);
             Request request =
                     new Request(group, deadlineNanos - leftNanos / 2, deadlineNanos - leftNanos / 20, counted);
-            if (editor.state().has(name)) {
-                editor.catchUp(
-                        editor.timing().nanoTime() + Math.min(editor.timing().electionNanos(), leftNanos / 4),
+            if (updater.state().has(name)) {
+                updater.catchUp(
+                        updater.timing().nanoTime() + Math.min(updater.timing().electionNanos(), leftNanos / 4),
                         ReplyCallbackFactory.of(current -> submit(request, 0), noMajority -> askExisting(request, 0)));
             } else {
                 submit(request, 0);
@@ -120,17 +120,17 @@ public final class GroupCreator {
      * majority of the hosts is down. If the group's existence cannot be confirmed, queues the request for creation.
      */
     private void askExisting(Request request, int shard) {
-        List<GroupMetadata> rows = editor.state().all(request.group.name());
-        boolean fits = shard < rows.size() && rows.get(shard).traits().conflict(request.group.traits()) == null;
-        LeaderRequestRouter route = fits ? replicas.routeTo(rows.get(shard)) : null;
+        List<GroupMetadata> groups = updater.state().all(request.group.name());
+        boolean fits = shard < groups.size() && groups.get(shard).traits().conflict(request.group.traits()) == null;
+        LeaderRequestRouter route = fits ? replicas.routeTo(groups.get(shard)) : null;
         if (route == null) {
             submit(request, 0);
             return;
         }
         Reply<VoidResult> reply = ReplyCallbackFactory.of(
                 done -> {
-                    if (shard + 1 < rows.size()) {
-                        editor.schedule(() -> askExisting(request, shard + 1), 0);
+                    if (shard + 1 < groups.size()) {
+                        updater.schedule(() -> askExisting(request, shard + 1), 0);
                     } else {
                         request.reply.done(done);
                     }
@@ -140,7 +140,7 @@ public final class GroupCreator {
     }
 
     private void submit(Request request, long delayNanos) {
-        editor.schedule(
+        updater.schedule(
                 () -> {
                     waiting.add(request);
                     beginRound();
@@ -149,7 +149,7 @@ public final class GroupCreator {
     }
 
     private void beginRound() {
-        long nowNanos = editor.timing().nanoTime();
+        long nowNanos = updater.timing().nanoTime();
         waiting.removeIf(request -> nowNanos - request.deadlineNanos >= 0);
         if (busy || waiting.isEmpty()) {
             return;
@@ -161,8 +161,8 @@ public final class GroupCreator {
                 .mapToLong(request -> request.deadlineNanos - nowNanos)
                 .max()
                 .orElseThrow();
-        editor.change(
-                nowNanos + Math.min(leftNanos, editor.timing().requestNanos()),
+        updater.change(
+                nowNanos + Math.min(leftNanos, updater.timing().requestNanos()),
                 round::decide,
                 ReplyCallbackFactory.of(
                         state -> endRound(round, request -> awaitLeader(request, state, 0)),
@@ -170,7 +170,7 @@ public final class GroupCreator {
     }
 
     private void endRound(Round round, Consumer<Request> next) {
-        editor.schedule(
+        updater.schedule(
                 () -> {
                     round.requests.forEach(next);
                     busy = false;
@@ -181,16 +181,17 @@ public final class GroupCreator {
 
     private void awaitLeader(Request request, GroupCatalogueState state, int shard) {
         List<String> names = request.group.groupNames();
-        GroupMetadata row = state.group(names.get(shard));
-        LeaderRequestRouter route = row == null || state.conflict(request.group) != null ? null : replicas.routeTo(row);
+        GroupMetadata group = state.group(names.get(shard));
+        LeaderRequestRouter route =
+                group == null || state.conflict(request.group) != null ? null : replicas.routeTo(group);
         if (route == null) {
-            submit(request, editor.timing().tickNanos() / 10);
+            submit(request, updater.timing().tickNanos() / 10);
             return;
         }
         Reply<VoidResult> reply = ReplyCallbackFactory.of(
                 done -> {
                     if (shard + 1 < names.size()) {
-                        editor.schedule(() -> awaitLeader(request, state, shard + 1), 0);
+                        updater.schedule(() -> awaitLeader(request, state, shard + 1), 0);
                     } else {
                         request.reply.done(done);
                     }
@@ -261,7 +262,7 @@ public final class GroupCreator {
 
         private boolean isFree(Request request, GroupCatalogueState state) {
             boolean free = state.deletions().awaited(request.group.name()).isEmpty();
-            if (!free && editor.timing().nanoTime() - request.patienceNanos >= 0) {
+            if (!free && updater.timing().nanoTime() - request.patienceNanos >= 0) {
                 throw new IllegalArgumentException(NewGroupPreconditions.notFree(request.group.name(), state));
             }
             return free;

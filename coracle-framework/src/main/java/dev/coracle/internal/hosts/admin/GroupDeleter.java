@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 public final class GroupDeleter {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
-    private final GroupCatalogueUpdater editor;
+    private final GroupCatalogueUpdater updater;
     private final GroupLeaderTaskSender leaders;
     private final BooleanSupplier hasEffects;
 
@@ -32,8 +32,8 @@ public final class GroupDeleter {
      *
      * @param hasEffects tells whether any group in this cluster may have pending events, messages or timers
      */
-    GroupDeleter(GroupCatalogueUpdater editor, GroupLeaderTaskSender leaders, BooleanSupplier hasEffects) {
-        this.editor = editor;
+    GroupDeleter(GroupCatalogueUpdater updater, GroupLeaderTaskSender leaders, BooleanSupplier hasEffects) {
+        this.updater = updater;
         this.leaders = leaders;
         this.hasEffects = hasEffects;
     }
@@ -43,7 +43,7 @@ public final class GroupDeleter {
      * {@code reply} once the group's replicas have stopped, without waiting for unreachable hosts.
      */
     public void delete(String name, long deadlineNanos, Reply<DeletionReport> reply) {
-        Request request = new Request(name, deadlineNanos, editor.bounded(deadlineNanos, reply));
+        Request request = new Request(name, deadlineNanos, updater.bounded(deadlineNanos, reply));
         if (hasEffects.getAsBoolean()) {
             request.checkAndDrain();
         } else {
@@ -68,10 +68,10 @@ public final class GroupDeleter {
 
         Request(String name, long deadlineNanos, Reply<DeletionReport> reply) {
             this.deadlineNanos = deadlineNanos;
-            drain = new GroupOutboxDrainer(editor, leaders, List.of(), deadlineNanos);
+            drain = new GroupOutboxDrainer(updater, leaders, List.of(), deadlineNanos);
             this.name = name;
             this.reply = reply;
-            patienceNanos = deadlineNanos - (deadlineNanos - editor.timing().nanoTime()) / 10;
+            patienceNanos = deadlineNanos - (deadlineNanos - updater.timing().nanoTime()) / 10;
         }
 
         /**
@@ -79,7 +79,7 @@ public final class GroupDeleter {
          * deliver their pending events, messages and timers.
          */
         void checkAndDrain() {
-            editor.change(
+            updater.change(
                     deadlineNanos,
                     (state, answers) -> {
                         var unused = decide(state, answers);
@@ -87,24 +87,24 @@ public final class GroupDeleter {
                     },
                     ReplyCallbackFactory.onDone(reply, state -> {
                         if (id == 0) {
-                            awaitStops(editor.timing().tickNanos() / 50);
+                            awaitStops(updater.timing().tickNanos() / 50);
                             return;
                         }
-                        drain = new GroupOutboxDrainer(editor, leaders, state.all(name), deadlineNanos);
+                        drain = new GroupOutboxDrainer(updater, leaders, state.all(name), deadlineNanos);
                         drain.run(reply, this::log);
                     }));
         }
 
         void log() {
-            editor.change(
+            updater.change(
                     deadlineNanos,
                     this::decide,
                     ReplyCallbackFactory.of(
                             state -> {
                                 warnOfDrops();
-                                awaitStops(editor.timing().tickNanos() / 50);
+                                awaitStops(updater.timing().tickNanos() / 50);
                             },
-                            failure -> editor.schedule(() -> onFailure(failure), 0)));
+                            failure -> updater.schedule(() -> onFailure(failure), 0)));
         }
 
         private void onFailure(Failure failure) {
@@ -163,18 +163,18 @@ public final class GroupDeleter {
          * majority can be deleted too.
          */
         void awaitStops(long delayNanos) {
-            List<Long> awaited = editor.state().deletions().awaited(name);
+            List<Long> awaited = updater.state().deletions().awaited(name);
             if (silent.containsAll(awaited)) {
                 reply.done(drain.report(id != 0));
-            } else if (editor.timing().nanoTime() - patienceNanos >= 0) {
+            } else if (updater.timing().nanoTime() - patienceNanos >= 0) {
                 failInDoubt(
                         Failure.Kind.TIMED_OUT,
                         "the deletion is recorded, but the hosts " + awaited
                                 + " have not stopped their replicas yet; a state machine may hang. Repeat the request");
             } else {
-                editor.schedule(
+                updater.schedule(
                         () -> awaitStops(
-                                Math.min(2 * delayNanos, editor.timing().tickNanos())),
+                                Math.min(2 * delayNanos, updater.timing().tickNanos())),
                         delayNanos);
             }
         }

@@ -6,9 +6,9 @@ import dev.coracle.effects.EffectsStatus;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.effects.leader.EffectMemoryLimits;
+import dev.coracle.internal.effects.leader.EffectStatusReporter;
 import dev.coracle.internal.effects.leader.OutboxAdminTask;
-import dev.coracle.internal.effects.leader.OutboxAndTimerMemoryLimits;
-import dev.coracle.internal.effects.leader.OutboxAndTimerStatusReporter;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -36,7 +36,7 @@ final class GroupOutboxDrainer {
         }
     }
 
-    private final GroupCatalogueUpdater editor;
+    private final GroupCatalogueUpdater updater;
     private final GroupLeaderTaskSender leaders;
     private final List<GroupMetadata> groups;
 
@@ -66,11 +66,11 @@ final class GroupOutboxDrainer {
     private final Set<Target> working = new HashSet<>();
 
     GroupOutboxDrainer(
-            GroupCatalogueUpdater editor,
+            GroupCatalogueUpdater updater,
             GroupLeaderTaskSender leaders,
             List<GroupMetadata> groups,
             long deadlineNanos) {
-        this.editor = editor;
+        this.updater = updater;
         this.leaders = leaders;
         this.groups = groups;
         this.deadlineNanos = deadlineNanos;
@@ -83,9 +83,9 @@ final class GroupOutboxDrainer {
      * losing anything.
      */
     void run(Reply<?> reply, Runnable next) {
-        long nowNanos = editor.timing().nanoTime();
+        long nowNanos = updater.timing().nanoTime();
         long waitNanos = Math.min((deadlineNanos - nowNanos) / 2, MAX_WAIT_NANOS);
-        long pauseNanos = editor.timing().tickNanos() / 50;
+        long pauseNanos = updater.timing().tickNanos() / 50;
         awaitEffectsAndReturns(
                 nowNanos + waitNanos / 3,
                 pauseNanos,
@@ -118,18 +118,18 @@ final class GroupOutboxDrainer {
                 endNanos,
                 pauseNanos,
                 () -> findReturns(search -> {
-                    if (search.pending.isEmpty() || endNanos - editor.timing().nanoTime() <= 0) {
+                    if (search.pending.isEmpty() || endNanos - updater.timing().nanoTime() <= 0) {
                         next.run();
                     } else {
-                        editor.schedule(
+                        updater.schedule(
                                 () -> awaitEffectsAndReturns(endNanos, pauseNanos, next),
-                                editor.timing().tickNanos());
+                                updater.timing().tickNanos());
                     }
                 }));
     }
 
     private void findReturns(Consumer<RejectedMessageFinder> next) {
-        RejectedMessageFinder search = new RejectedMessageFinder(leaders, editor.state());
+        RejectedMessageFinder search = new RejectedMessageFinder(leaders, updater.state());
         List<GroupMetadata> senders = groups.stream()
                 .filter(group -> {
                     EffectsStatus status = statuses.get(group.name());
@@ -140,19 +140,19 @@ final class GroupOutboxDrainer {
     }
 
     private void poll(OutboxAdminTask.Action step, long endNanos, long pauseNanos, Runnable next) {
-        long nowNanos = editor.timing().nanoTime();
+        long nowNanos = updater.timing().nanoTime();
         int watched = notClosed.size();
         // Allow the requests at least an eighth of the deletion's remaining time, even if the current wait ends sooner
         // (at endNanos).
         long answerNanos = nowNanos + Math.max(endNanos - nowNanos, (deadlineNanos - nowNanos) / 8);
         leaders.sendAll(groups.stream().map(group -> request(group, step)).toList(), answerNanos, () -> {
             if ((isWaiting(step) || notClosed.size() > watched)
-                    && endNanos - editor.timing().nanoTime() > 0) {
-                editor.schedule(
+                    && endNanos - updater.timing().nanoTime() > 0) {
+                updater.schedule(
                         () -> poll(
                                 step,
                                 endNanos,
-                                Math.min(2 * pauseNanos, editor.timing().tickNanos()),
+                                Math.min(2 * pauseNanos, updater.timing().tickNanos()),
                                 next),
                         pauseNanos);
             } else {
@@ -164,7 +164,7 @@ final class GroupOutboxDrainer {
     private GroupLeaderTaskSender.Request<EffectsStatus> request(GroupMetadata group, OutboxAdminTask.Action step) {
         String name = group.name();
         long closedMillis = TimeUnit.NANOSECONDS.toMillis(
-                2 * (deadlineNanos - editor.timing().nanoTime()));
+                2 * (deadlineNanos - updater.timing().nanoTime()));
         OutboxAdminTask task =
                 OutboxAdminTask.of(notClosed.contains(name) ? OutboxAdminTask.Action.STATUS : step, "", closedMillis);
         return new GroupLeaderTaskSender.Request<>(
@@ -211,7 +211,7 @@ final class GroupOutboxDrainer {
                         .anyMatch(backlog -> flows
                                 || (!notClosed.contains(group.getKey())
                                         && working.contains(Target.of(backlog))
-                                        && !OutboxAndTimerStatusReporter.hasFailed(backlog))));
+                                        && !EffectStatusReporter.hasFailed(backlog))));
     }
 
     /**
@@ -229,7 +229,7 @@ final class GroupOutboxDrainer {
 
     private static boolean hasReceived(EffectsStatus status) {
         return status.usage().stream()
-                .anyMatch(usage -> usage.name().equals(OutboxAndTimerMemoryLimits.RECEIVED) && usage.usedBytes() > 0);
+                .anyMatch(usage -> usage.name().equals(EffectMemoryLimits.RECEIVED) && usage.usedBytes() > 0);
     }
 
     private static boolean canLeave(EffectsStatus.Backlog backlog, EffectsStatus status) {

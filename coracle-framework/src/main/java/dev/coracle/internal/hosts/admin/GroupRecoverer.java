@@ -47,7 +47,7 @@ public final class GroupRecoverer {
     private static final long TERM_MARGIN = 1000;
 
     private final long host;
-    private final GroupCatalogueUpdater editor;
+    private final GroupCatalogueUpdater updater;
     private final SurvivingReplicaVerifier own;
     private final GroupAddressBook contacts;
     private final Caller caller;
@@ -55,13 +55,13 @@ public final class GroupRecoverer {
 
     GroupRecoverer(
             long host,
-            GroupCatalogueUpdater editor,
+            GroupCatalogueUpdater updater,
             SurvivingReplicaVerifier own,
             GroupAddressBook contacts,
             Caller caller,
             RandomGenerator random) {
         this.host = host;
-        this.editor = editor;
+        this.updater = updater;
         this.own = own;
         this.contacts = contacts;
         this.caller = caller;
@@ -70,17 +70,17 @@ public final class GroupRecoverer {
 
     /** Plans the recovery of a group, carries it out unless this is a dry run, and replies with the plan. */
     public void recover(String group, boolean dryRun, long deadlineNanos, Reply<RecoverGroupResponse> caller) {
-        Reply<RecoverGroupResponse> reply = editor.bounded(deadlineNanos, caller);
-        long leftNanos = deadlineNanos - editor.timing().nanoTime();
-        editor.catchUp(deadlineNanos - leftNanos / 2, ReplyCallbackFactory.onDone(reply, state -> {
+        Reply<RecoverGroupResponse> reply = updater.bounded(deadlineNanos, caller);
+        long leftNanos = deadlineNanos - updater.timing().nanoTime();
+        updater.catchUp(deadlineNanos - leftNanos / 2, ReplyCallbackFactory.onDone(reply, state -> {
             Request request = new Request(group, dryRun);
-            GroupMetadata row = state.group(group);
-            CompletableFuture<?>[] answers = (row == null ? List.<Long>of() : row.hosts())
+            GroupMetadata metadata = state.group(group);
+            CompletableFuture<?>[] answers = (metadata == null ? List.<Long>of() : metadata.hosts())
                     .stream()
                             .map(each -> request.ask(each, Duration.ofNanos(Math.max(1, leftNanos / 5))))
                             .toArray(CompletableFuture<?>[]::new);
             var unused = CompletableFuture.allOf(answers)
-                    .thenRun(() -> editor.change(
+                    .thenRun(() -> updater.change(
                             deadlineNanos,
                             request::decide,
                             ReplyCallbackFactory.onDone(
@@ -123,25 +123,25 @@ public final class GroupRecoverer {
 
         @Nullable
         GroupCatalogueCommand decide(GroupCatalogueState state, HostZonesAndCapacities answers) {
-            GroupMetadata row = state.require(group);
-            if (plan != null && row.clusterId() == clusterId) {
+            GroupMetadata metadata = state.require(group);
+            if (plan != null && metadata.clusterId() == clusterId) {
                 return null;
             }
             // Ignore reports whose cluster ID is not the group's current one. They come from hosts with an outdated
             // catalog, and describe an earlier group with the same name.
-            facts.values().removeIf(told -> told.clusterId() != row.clusterId());
-            facts.keySet().retainAll(row.hosts());
-            List<Long> lost = row.hosts().stream()
+            facts.values().removeIf(told -> told.clusterId() != metadata.clusterId());
+            facts.keySet().retainAll(metadata.hosts());
+            List<Long> lost = metadata.hosts().stream()
                     .filter(each -> !answers.members().contains(each)
                             || facts.getOrDefault(each, ReplicaRecoveryInfo.NONE)
                                     .mayBeDamaged())
                     .toList();
-            List<Long> silent = row.hosts().stream()
+            List<Long> silent = metadata.hosts().stream()
                     .filter(each -> !lost.contains(each) && !facts.containsKey(each))
                     .toList();
-            long survivor = survivor(row, lost, answers);
+            long survivor = survivor(metadata, lost, answers);
             ReplicaRecoveryInfo best = Objects.requireNonNull(facts.get(survivor));
-            requireNoMajority(row, best, lost, silent);
+            requireNoMajority(metadata, best, lost, silent);
             if (!best.doubt().isEmpty()) {
                 throw new IllegalArgumentException("the best replica of \"" + group + "\", on "
                         + MemberIds.nameOf(survivor) + ", " + best.doubt());
@@ -156,13 +156,13 @@ public final class GroupRecoverer {
             }
             LOG.warn("recovering: {}", plan.plan().text());
             clusterId = ClusterIds.restored(random.nextLong());
-            return new GroupCatalogueCommand.Found(List.of(), List.of(founding(row, survivor)), 0);
+            return new GroupCatalogueCommand.Found(List.of(), List.of(founding(metadata, survivor)), 0);
         }
 
-        private long survivor(GroupMetadata row, List<Long> lost, HostZonesAndCapacities answers) {
-            if (answers.leaderOf(row) != 0) {
+        private long survivor(GroupMetadata metadata, List<Long> lost, HostZonesAndCapacities answers) {
+            if (answers.leaderOf(metadata) != 0) {
                 throw new IllegalArgumentException(
-                        "\"" + group + "\" has a leader on " + MemberIds.nameOf(answers.leaderOf(row))
+                        "\"" + group + "\" has a leader on " + MemberIds.nameOf(answers.leaderOf(metadata))
                                 + ", and needs no recovery. Repair a replica that is damaged");
             }
             return facts.entrySet().stream()
@@ -175,7 +175,7 @@ public final class GroupRecoverer {
                     .orElseThrow(
                             () -> new IllegalArgumentException(
                                     "no sound replica of \"" + group + "\" answers; they were on the hosts "
-                                            + row.hosts()
+                                            + metadata.hosts()
                                             + ". Start those, or restore the group from a backup. Without either, `cluster recover-group --empty` makes it anew"));
         }
 
@@ -185,14 +185,14 @@ public final class GroupRecoverer {
          * replica is assumed to be a voter too.
          */
         private void requireNoMajority(
-                GroupMetadata row, ReplicaRecoveryInfo best, List<Long> lost, List<Long> silent) {
-            List<Long> voters = best.voters().isEmpty() ? row.staying() : best.voters();
-            List<Long> alive = row.replicas().stream()
+                GroupMetadata metadata, ReplicaRecoveryInfo best, List<Long> lost, List<Long> silent) {
+            List<Long> voters = best.voters().isEmpty() ? metadata.staying() : best.voters();
+            List<Long> alive = metadata.replicas().stream()
                     .filter(replica -> !lost.contains(replica.host())
                             && (voters.contains(replica.memberId()) || silent.contains(replica.host())))
                     .map(ReplicaMetadata::host)
                     .toList();
-            if (alive.size() > voters.size() / 2 && !(silent.isEmpty() && allLackMajority(row, lost))) {
+            if (alive.size() > voters.size() / 2 && !(silent.isEmpty() && allLackMajority(metadata, lost))) {
                 throw new IllegalArgumentException("the replicas of \"" + group + "\" on the hosts " + alive
                         + " may still be a majority. "
                         + (silent.isEmpty()
@@ -207,8 +207,8 @@ public final class GroupRecoverer {
          * happen during a replica move even though most replicas are running, because the new replicas are not voters
          * yet.
          */
-        private boolean allLackMajority(GroupMetadata row, List<Long> lost) {
-            List<Long> sound = row.replicas().stream()
+        private boolean allLackMajority(GroupMetadata group, List<Long> lost) {
+            List<Long> sound = group.replicas().stream()
                     .filter(replica -> !lost.contains(replica.host()))
                     .map(ReplicaMetadata::memberId)
                     .toList();
@@ -217,20 +217,25 @@ public final class GroupRecoverer {
                             lost.contains(told.getKey()) || told.getValue().lacksMajority(sound));
         }
 
-        private GroupRestorePlan founding(GroupMetadata row, long survivor) {
+        private GroupRestorePlan founding(GroupMetadata metadata, long survivor) {
             long term = Math.max(
                     facts.values().stream()
                                     .mapToLong(ReplicaRecoveryInfo::highestTerm)
                                     .max()
                                     .orElseThrow()
                             + TERM_MARGIN,
-                    editor.timing().clock().timeMillis());
+                    updater.timing().clock().timeMillis());
             RestoreSourceReplica seed = new RestoreSourceReplica(
-                    Objects.requireNonNull(row.replicaOn(survivor)).key(), term);
-            ReplicaAssignment assignment = row.assignment();
-            long memberId = (row.additions() + 1L) << Integer.SIZE | survivor;
+                    Objects.requireNonNull(metadata.replicaOn(survivor)).key(), term);
+            ReplicaAssignment assignment = metadata.assignment();
+            long memberId = (metadata.additions() + 1L) << Integer.SIZE | survivor;
             return new GroupRestorePlan(
-                    group, row.clusterId(), clusterId, memberId, seed, assignment == null ? 0 : assignment.replicas());
+                    group,
+                    metadata.clusterId(),
+                    clusterId,
+                    memberId,
+                    seed,
+                    assignment == null ? 0 : assignment.replicas());
         }
     }
 }

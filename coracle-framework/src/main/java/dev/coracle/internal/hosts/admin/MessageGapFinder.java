@@ -7,8 +7,8 @@ import dev.coracle.effects.GapReport;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.effects.leader.EffectQueryTask;
 import dev.coracle.internal.effects.leader.OutboxAdminTask;
-import dev.coracle.internal.effects.leader.OutboxAndTimerQueryTask;
 import dev.coracle.internal.effects.state.MessageDeliveryPositions;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.rpc.RpcClientUtils;
@@ -73,10 +73,10 @@ final class MessageGapFinder {
             return List.of();
         }
         return catalogue.groups().values().stream()
-                .map(row -> request(
-                        row.name(),
-                        OutboxAndTimerQueryTask.positionsOf(row.name()),
-                        answer -> positions.put(row.name(), answer)))
+                .map(group -> request(
+                        group.name(),
+                        EffectQueryTask.positionsOf(group.name()),
+                        answer -> positions.put(group.name(), answer)))
                 .toList();
     }
 

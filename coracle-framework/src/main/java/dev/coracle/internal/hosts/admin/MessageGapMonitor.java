@@ -25,7 +25,7 @@ public final class MessageGapMonitor {
 
     private static final int MAX_PAUSE_ELECTION_TIMEOUTS = 16;
 
-    private final GroupCatalogueUpdater editor;
+    private final GroupCatalogueUpdater updater;
     private final GroupLeaderTaskSender leaders;
     private final BooleanSupplier hasEffects;
     private final BooleanSupplier leads;
@@ -48,12 +48,12 @@ public final class MessageGapMonitor {
     private long generation;
 
     MessageGapMonitor(
-            GroupCatalogueUpdater editor,
+            GroupCatalogueUpdater updater,
             GroupLeaderTaskSender leaders,
             BooleanSupplier hasEffects,
             BooleanSupplier leads,
             boolean allRestored) {
-        this.editor = editor;
+        this.updater = updater;
         this.leaders = leaders;
         this.hasEffects = hasEffects;
         this.leads = leads;
@@ -65,9 +65,9 @@ public final class MessageGapMonitor {
      * accepted, so that delivery continues past them. Thread-safe.
      */
     public void find(boolean accepts, long deadlineNanos, Reply<GapReport> reply) {
-        Reply<GapReport> bounded = editor.bounded(deadlineNanos, reply);
-        long endNanos = deadlineNanos - (deadlineNanos - editor.timing().nanoTime()) / 10;
-        editor.catchUp(
+        Reply<GapReport> bounded = updater.bounded(deadlineNanos, reply);
+        long endNanos = deadlineNanos - (deadlineNanos - updater.timing().nanoTime()) / 10;
+        updater.catchUp(
                 leaders.partOf(deadlineNanos, 2),
                 ReplyCallbackFactory.onDone(
                         bounded, state -> search(state, accepts).run(accepts, endNanos, bounded::done)));
@@ -82,7 +82,7 @@ public final class MessageGapMonitor {
      */
     private MessageGapFinder search(GroupCatalogueState state, boolean ofAll) {
         boolean sends = hasEffects.getAsBoolean();
-        return new MessageGapFinder(leaders, state, row -> sends && (ofAll || allRestored || row.isRestored()));
+        return new MessageGapFinder(leaders, state, group -> sends && (ofAll || allRestored || group.isRestored()));
     }
 
     /**
@@ -101,12 +101,12 @@ public final class MessageGapMonitor {
         followed = state;
     }
 
-    private static boolean isNewlyRestored(@Nullable GroupMetadata old, @Nullable GroupMetadata row) {
-        return row != null && row.isRestored() && (old == null || old.clusterId() != row.clusterId());
+    private static boolean isNewlyRestored(@Nullable GroupMetadata old, @Nullable GroupMetadata group) {
+        return group != null && group.isRestored() && (old == null || old.clusterId() != group.clusterId());
     }
 
     private void searchLater(long own) {
-        editor.schedule(() -> searchIfLeading(own), pause * editor.timing().electionNanos());
+        updater.schedule(() -> searchIfLeading(own), pause * updater.timing().electionNanos());
         pause = Math.min(2 * pause, MAX_PAUSE_ELECTION_TIMEOUTS);
     }
 
@@ -123,7 +123,7 @@ public final class MessageGapMonitor {
             searchLater(own);
             return;
         }
-        search(editor.state(), false).run(false, editor.timing().nanoTime() + TimeUnit.MINUTES.toNanos(1), report -> {
+        search(updater.state(), false).run(false, updater.timing().nanoTime() + TimeUnit.MINUTES.toNanos(1), report -> {
             if (own == generation
                     && (!report.gaps().isEmpty() || !report.problems().isEmpty() || --searchesLeft > 0)) {
                 searchLater(own);

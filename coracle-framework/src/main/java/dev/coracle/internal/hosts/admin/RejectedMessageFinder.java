@@ -3,7 +3,7 @@ package dev.coracle.internal.hosts.admin;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.effects.leader.OutboxAndTimerQueryTask;
+import dev.coracle.internal.effects.leader.EffectQueryTask;
 import dev.coracle.internal.effects.state.MessagePayload;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,7 +47,7 @@ final class RejectedMessageFinder {
                 senders.stream()
                         .map(sender -> request(
                                 sender,
-                                OutboxAndTimerQueryTask.positionsOf(sender.name()),
+                                EffectQueryTask.positionsOf(sender.name()),
                                 known -> recipients.addAll(known.delivered().keySet())))
                         .toList(),
                 leaders.partOf(deadlineNanos, 2),
@@ -63,16 +63,16 @@ final class RejectedMessageFinder {
         return recipients.stream()
                 .filter(name -> !GroupNames.setOf(name).equals(sender))
                 .flatMap(name -> Stream.ofNullable(catalogue.group(name)))
-                .map(row -> request(row, OutboxAndTimerQueryTask.returnsTo(sender), count -> {
+                .map(group -> request(group, EffectQueryTask.returnsTo(sender), count -> {
                     if (count > 0) {
-                        pending.put(row.name(), count);
+                        pending.put(group.name(), count);
                     }
                 }))
                 .toList();
     }
 
     private <T> GroupLeaderTaskSender.Request<T> request(
-            GroupMetadata group, OutboxAndTimerQueryTask<T> task, Consumer<T> onAnswer) {
+            GroupMetadata group, EffectQueryTask<T> task, Consumer<T> onAnswer) {
         return new GroupLeaderTaskSender.Request<>(group, task, onAnswer, failure -> silent.add(group.name()));
     }
 

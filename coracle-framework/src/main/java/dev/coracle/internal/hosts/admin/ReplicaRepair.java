@@ -25,12 +25,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicaRepair {
     private final long host;
-    private final GroupCatalogueUpdater editor;
+    private final GroupCatalogueUpdater updater;
     private final LocalReplicaRegistry replicas;
 
-    ReplicaRepair(long host, GroupCatalogueUpdater editor, LocalReplicaRegistry replicas) {
+    ReplicaRepair(long host, GroupCatalogueUpdater updater, LocalReplicaRegistry replicas) {
         this.host = host;
-        this.editor = editor;
+        this.updater = updater;
         this.replicas = replicas;
     }
 
@@ -39,18 +39,18 @@ public final class ReplicaRepair {
      * catalog of groups.
      */
     public void repair(String group, long deadlineNanos, Reply<VoidResult> caller) {
-        Reply<VoidResult> reply = editor.bounded(deadlineNanos, caller);
-        long leftNanos = deadlineNanos - editor.timing().nanoTime();
-        editor.catchUp(deadlineNanos - leftNanos / 2, ReplyCallbackFactory.onDone(reply, state -> {
-            GroupMetadata row = state.group(group);
-            ReplicaMetadata replica = row == null ? null : row.replicaOn(host);
-            LeaderRequestRouter route = row == null ? null : replicas.routeTo(row);
-            ReplicaLifecycleManager slot = replicas.slot(group);
-            if (row == null || replica == null || route == null || slot == null) {
+        Reply<VoidResult> reply = updater.bounded(deadlineNanos, caller);
+        long leftNanos = deadlineNanos - updater.timing().nanoTime();
+        updater.catchUp(deadlineNanos - leftNanos / 2, ReplyCallbackFactory.onDone(reply, state -> {
+            GroupMetadata metadata = state.group(group);
+            ReplicaMetadata replica = metadata == null ? null : metadata.replicaOn(host);
+            LeaderRequestRouter route = metadata == null ? null : replicas.routeTo(metadata);
+            ReplicaLifecycleManager lifecycle = replicas.slot(group);
+            if (metadata == null || replica == null || route == null || lifecycle == null) {
                 reply.failed(ReplyCallbackFactory.refused(MemberIds.nameOf(host) + " has no replica of that group"));
                 return;
             }
-            String refusal = refusal(slot, row);
+            String refusal = refusal(lifecycle, metadata);
             if (refusal != null) {
                 reply.failed(ReplyCallbackFactory.refused(
                         "the replica of \"" + group + "\" on " + MemberIds.nameOf(host) + " " + refusal));
@@ -62,7 +62,7 @@ public final class ReplicaRepair {
                             failure.kind(),
                             RawNode.NONE,
                             "the replica may hold the last copy of a committed entry, since the others cannot remove it: "
-                                    + row.namingHosts(failure.text())
+                                    + metadata.namingHosts(failure.text())
                                     + ". Start them, or if a majority is lost, recover the group")));
             new RetryingRequest<>(
                             route, new RemoveMemberTask(replica.memberId()), deadlineNanos - leftNanos / 4, removal)
@@ -70,25 +70,25 @@ public final class ReplicaRepair {
         }));
     }
 
-    private static @Nullable String refusal(ReplicaLifecycleManager slot, GroupMetadata row) {
-        if (slot.status().whyStopped() == null && !slot.status().withholdsEffects()) {
+    private static @Nullable String refusal(ReplicaLifecycleManager lifecycle, GroupMetadata group) {
+        if (lifecycle.status().whyStopped() == null && !lifecycle.status().withholdsEffects()) {
             return "has not stopped. To replace one that runs, move it, or close it first";
-        } else if (slot.lacksType()) {
+        } else if (lifecycle.lacksType()) {
             return "lacks its type, which a fresh copy would lack too. Register the type";
-        } else if (row.replicas().size() == 1) {
+        } else if (group.replicas().size() == 1) {
             return "is the only one. Restart it, or restore the group from a backup";
         }
         return null;
     }
 
     private void awaitForgotten(String group, ReplicaMetadata replica, long deadlineNanos, Reply<VoidResult> reply) {
-        GroupMetadata row = editor.state().group(group);
-        if (row == null || row.replicas().stream().noneMatch(each -> each.key() == replica.key())) {
+        GroupMetadata metadata = updater.state().group(group);
+        if (metadata == null || metadata.replicas().stream().noneMatch(each -> each.key() == replica.key())) {
             reply.done(VoidResult.DONE);
-        } else if (deadlineNanos - editor.timing().nanoTime() > 0) {
-            editor.schedule(
+        } else if (deadlineNanos - updater.timing().nanoTime() > 0) {
+            updater.schedule(
                     () -> awaitForgotten(group, replica, deadlineNanos, reply),
-                    editor.timing().tickNanos() / 4);
+                    updater.timing().tickNanos() / 4);
         }
     }
 }

@@ -32,12 +32,12 @@ import org.jspecify.annotations.Nullable;
  * records the groups in the catalogue, which activates them.
  */
 public final class RestorePlanner {
-    private final GroupCatalogueUpdater editor;
+    private final GroupCatalogueUpdater updater;
     private final GroupTypeRegistry types;
     private final RandomGenerator random;
 
-    RestorePlanner(GroupCatalogueUpdater editor, GroupTypeRegistry types, RandomGenerator random) {
-        this.editor = editor;
+    RestorePlanner(GroupCatalogueUpdater updater, GroupTypeRegistry types, RandomGenerator random) {
+        this.updater = updater;
         this.types = types;
         this.random = random;
     }
@@ -48,9 +48,9 @@ public final class RestorePlanner {
      * properties from this host's configuration.
      */
     public void plan(RestoreStep.Request request, long deadlineNanos, Reply<Found> caller) {
-        Reply<Found> reply = editor.bounded(deadlineNanos, caller);
+        Reply<Found> reply = updater.bounded(deadlineNanos, caller);
         AtomicReference<@Nullable Found> plan = new AtomicReference<>();
-        editor.change(
+        updater.change(
                 deadlineNanos,
                 (state, answers) -> {
                     plan.set(plan(request, state, answers));
@@ -124,40 +124,40 @@ public final class RestorePlanner {
                     + declared.shards() + " shards must be restored together");
         }
         state.all(declared.name()).stream()
-                .filter(row -> groups.contains(row.name()))
-                .forEach(row -> requireReachable(row, answers));
+                .filter(group -> groups.contains(group.name()))
+                .forEach(group -> requireReachable(group, answers));
     }
 
     /**
      * Checks that a group's unreachable replicas are too few to form a majority. Unreachable replicas do not learn that
      * a restore has replaced the group. If they formed a majority, they could keep the old group running.
      */
-    private static void requireReachable(GroupMetadata row, HostZonesAndCapacities answers) {
+    private static void requireReachable(GroupMetadata group, HostZonesAndCapacities answers) {
         List<Long> silent =
-                row.hosts().stream().filter(answers.silent()::contains).toList();
-        if (silent.size() > Math.max(0, row.staying().size() - 1) / 2) {
-            throw new IllegalArgumentException("\"" + row.name() + "\" may still run on the hosts " + silent
+                group.hosts().stream().filter(answers.silent()::contains).toList();
+        if (silent.size() > Math.max(0, group.staying().size() - 1) / 2) {
+            throw new IllegalArgumentException("\"" + group.name() + "\" may still run on the hosts " + silent
                     + ", which do not answer; start them, or remove them as lost");
         }
     }
 
     /** Records the restored groups in the catalogue, after their logs have been written. */
     public void commit(Found plan, long deadlineNanos, Reply<VoidResult> caller) {
-        Reply<VoidResult> reply = editor.bounded(deadlineNanos, caller);
-        editor.change(
+        Reply<VoidResult> reply = updater.bounded(deadlineNanos, caller);
+        updater.change(
                 deadlineNanos,
                 (state, answers) -> {
                     if (plan.foundings().stream()
-                            .allMatch(founding -> isDone(founding, state.group(founding.group())))) {
+                            .allMatch(restorePlan -> isDone(restorePlan, state.group(restorePlan.group())))) {
                         return null;
                     }
-                    for (GroupRestorePlan founding : plan.foundings()) {
-                        GroupMetadata row = state.group(founding.group());
-                        if (!founding.fits(row) || !state.hosts().contains(founding.host())) {
-                            throw new IllegalArgumentException("\"" + founding.group()
+                    for (GroupRestorePlan restorePlan : plan.foundings()) {
+                        GroupMetadata group = state.group(restorePlan.group());
+                        if (!restorePlan.fits(group) || !state.hosts().contains(restorePlan.host())) {
+                            throw new IllegalArgumentException("\"" + restorePlan.group()
                                     + "\" or its host has changed during the restore; repeat it");
                         }
-                        Optional.ofNullable(row).ifPresent(old -> requireReachable(old, answers));
+                        Optional.ofNullable(group).ifPresent(old -> requireReachable(old, answers));
                     }
                     List<GroupDeclaration> added = plan.declarations().stream()
                             .filter(declared -> !state.has(declared.name()))
@@ -167,7 +167,7 @@ public final class RestorePlanner {
                 ReplyCallbackFactory.withoutResult(reply));
     }
 
-    private static boolean isDone(GroupRestorePlan founding, @Nullable GroupMetadata row) {
-        return row != null && row.clusterId() == founding.clusterId();
+    private static boolean isDone(GroupRestorePlan restorePlan, @Nullable GroupMetadata group) {
+        return group != null && group.clusterId() == restorePlan.clusterId();
     }
 }

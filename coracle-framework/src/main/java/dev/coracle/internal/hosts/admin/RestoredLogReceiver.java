@@ -68,7 +68,7 @@ public final class RestoredLogReceiver {
     }
 
     private final long host;
-    private final GroupCatalogueUpdater editor;
+    private final GroupCatalogueUpdater updater;
     private final LocalReplicaRegistry replicas;
     private final HostWideReplicaStorage files;
     private final World.Worker worker;
@@ -87,12 +87,12 @@ public final class RestoredLogReceiver {
 
     RestoredLogReceiver(
             long host,
-            GroupCatalogueUpdater editor,
+            GroupCatalogueUpdater updater,
             LocalReplicaRegistry replicas,
             HostWideReplicaStorage files,
             World.Worker worker) {
         this.host = host;
-        this.editor = editor;
+        this.updater = updater;
         this.replicas = replicas;
         this.files = files;
         this.worker = worker;
@@ -142,7 +142,7 @@ public final class RestoredLogReceiver {
                 stage.renewedNanos = now();
                 piece.reply.done(VoidResult.DONE);
             } else if (piece.deadlineNanos - now() > 0) {
-                worker.schedule(() -> take(piece), editor.timing().tickNanos() / 10);
+                worker.schedule(() -> take(piece), updater.timing().tickNanos() / 10);
             } else {
                 throw new IOException("its disk is full, or too slow");
             }
@@ -218,23 +218,24 @@ public final class RestoredLogReceiver {
     }
 
     private boolean isListed(long key) {
-        return editor.state().groupsOn(host).stream()
-                .flatMap(row -> row.replicas().stream())
+        return updater.state().groupsOn(host).stream()
+                .flatMap(group -> group.replicas().stream())
                 .anyMatch(replica -> replica.key() == key);
     }
 
     private void await(String group, long clusterId, Reply<VoidResult> reply) {
-        editor.catchUp(editor.timing().requestDeadlineNanos(), ReplyCallbackFactory.onDone(reply, state -> {
-            GroupMetadata row = state.group(group);
-            ReplicaLifecycleManager slot = replicas.slot(group);
-            if (row == null || slot == null || row.clusterId() != clusterId) {
+        updater.catchUp(updater.timing().requestDeadlineNanos(), ReplyCallbackFactory.onDone(reply, state -> {
+            GroupMetadata metadata = state.group(group);
+            ReplicaLifecycleManager lifecycle = replicas.slot(group);
+            if (metadata == null || lifecycle == null || metadata.clusterId() != clusterId) {
                 reply.failed(ReplyCallbackFactory.refused("it has been deleted or replaced again"));
                 return;
             }
             // Wait for the restored replica to start. If this host no longer has a replica, the group has already moved
             // to other hosts, which also counts as success.
-            var unused = slot.whenStarted()
-                    .thenRun(() -> Optional.ofNullable(slot.status().whyStopped())
+            var unused = lifecycle
+                    .whenStarted()
+                    .thenRun(() -> Optional.ofNullable(lifecycle.status().whyStopped())
                             .ifPresentOrElse(
                                     reason -> reply.failed(ReplyCallbackFactory.refused(reason)),
                                     () -> reply.done(VoidResult.DONE)));
@@ -242,6 +243,6 @@ public final class RestoredLogReceiver {
     }
 
     private long now() {
-        return editor.timing().nanoTime();
+        return updater.timing().nanoTime();
     }
 }

@@ -41,7 +41,7 @@ public final class SurvivingReplicaVerifier {
     private record Reading(Subject subject, CompletableFuture<Optional<String>> damage) {}
 
     private final long host;
-    private final GroupCatalogueUpdater editor;
+    private final GroupCatalogueUpdater updater;
     private final LocalReplicaRegistry replicas;
     private final HostWideReplicaStorage files;
     private final World.Worker diskWorker;
@@ -51,12 +51,12 @@ public final class SurvivingReplicaVerifier {
 
     SurvivingReplicaVerifier(
             long host,
-            GroupCatalogueUpdater editor,
+            GroupCatalogueUpdater updater,
             LocalReplicaRegistry replicas,
             HostWideReplicaStorage files,
             World.Worker diskWorker) {
         this.host = host;
-        this.editor = editor;
+        this.updater = updater;
         this.replicas = replicas;
         this.files = files;
         this.diskWorker = diskWorker;
@@ -67,11 +67,11 @@ public final class SurvivingReplicaVerifier {
      * If the verification takes longer, it continues in the background, and the next request uses its result.
      */
     public CompletableFuture<ReplicaRecoveryInfo> factsOf(String group, long waitNanos) {
-        ReplicaLifecycleManager slot = replicas.slot(group);
-        ReplicaRecoveryInfo facts = slot == null ? ReplicaRecoveryInfo.NONE : slot.facts();
-        GroupMetadata row = slot == null ? null : slot.row();
-        ReplicaMetadata replica = row == null ? null : row.replicaOn(host);
-        if (slot == null || replica == null || facts.mayBeDamaged()) {
+        ReplicaLifecycleManager lifecycle = replicas.slot(group);
+        ReplicaRecoveryInfo facts = lifecycle == null ? ReplicaRecoveryInfo.NONE : lifecycle.facts();
+        GroupMetadata metadata = lifecycle == null ? null : lifecycle.row();
+        ReplicaMetadata replica = metadata == null ? null : metadata.replicaOn(host);
+        if (lifecycle == null || replica == null || facts.mayBeDamaged()) {
             return CompletableFuture.completedFuture(facts);
         }
         Subject subject = new Subject(replica.key(), facts.last());
@@ -79,7 +79,7 @@ public final class SurvivingReplicaVerifier {
                 group, (name, old) -> old != null && old.subject.equals(subject) ? old : begin(name, subject));
         CompletableFuture<ReplicaRecoveryInfo> answer = new CompletableFuture<>();
         CompletableFuture<Boolean> writing =
-                slot.hasUnwrittenEntries(editor.timing().nanoTime() + waitNanos);
+                lifecycle.hasUnwrittenEntries(updater.timing().nanoTime() + waitNanos);
         var unused = check.damage.thenAcceptBoth(writing, (damage, isWriting) -> {
             if (answer.complete(damage.map(
                                     text -> facts.withDoubt(
@@ -91,7 +91,7 @@ public final class SurvivingReplicaVerifier {
                 checks.remove(group, check);
             }
         });
-        editor.schedule(
+        updater.schedule(
                 () -> answer.complete(facts.withDoubt(
                         "is still being read, to be sure that it is sound. Repeat the request in a while")),
                 waitNanos);
@@ -104,7 +104,7 @@ public final class SurvivingReplicaVerifier {
      */
     public byte[] terms() {
         return new ByteWriter()
-                .int64(editor.timing().clock().timeMillis())
+                .int64(updater.timing().clock().timeMillis())
                 .list(
                         replicas.own().stream()
                                 .map(ReplicaLifecycleManager::facts)
@@ -117,7 +117,7 @@ public final class SurvivingReplicaVerifier {
         Reading check = new Reading(subject, new CompletableFuture<>());
         diskWorker.execute(() -> {
             check.damage.complete(files.findDamage(subject.key));
-            editor.schedule(() -> checks.remove(group, check), KEPT_NANOS);
+            updater.schedule(() -> checks.remove(group, check), KEPT_NANOS);
         });
         return check;
     }

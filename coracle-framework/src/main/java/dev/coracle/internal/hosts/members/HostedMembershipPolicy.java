@@ -38,13 +38,13 @@ public record HostedMembershipPolicy(GroupCatalogue catalogue, String group, lon
      */
     @Override
     public @Nullable String additionRefusal(long id, String address, Membership members) {
-        GroupMetadata row = catalogue.state().group(group);
-        return row != null
-                        && row.clusterId() == clusterId
-                        && row.staying().contains(id)
+        GroupMetadata metadata = catalogue.state().group(group);
+        return metadata != null
+                        && metadata.clusterId() == clusterId
+                        && metadata.staying().contains(id)
                         && members.configuration().contains(id)
-                        && (row.assignment() == null
-                                || listsAll(row, members.configuration().voters()))
+                        && (metadata.assignment() == null
+                                || listsAll(metadata, members.configuration().voters()))
                 ? null
                 : MemberIds.nameOf(id) + " is not among the members that the leader's catalogue wants for \"" + group
                         + "\"";
@@ -54,8 +54,8 @@ public record HostedMembershipPolicy(GroupCatalogue catalogue, String group, lon
      * Returns whether a group's entry in the cluster's catalogue of groups lists all of the group's current voters. If
      * not, the entry is outdated, and may list replicas that have already been replaced.
      */
-    private static boolean listsAll(GroupMetadata row, List<Long> voters) {
-        return row.replicas().stream().map(ReplicaMetadata::memberId).toList().containsAll(voters);
+    private static boolean listsAll(GroupMetadata group, List<Long> voters) {
+        return group.replicas().stream().map(ReplicaMetadata::memberId).toList().containsAll(voters);
     }
 
     /**
@@ -69,12 +69,12 @@ public record HostedMembershipPolicy(GroupCatalogue catalogue, String group, lon
     @Override
     public long yieldingVoter(LeaderTaskContext local, ConfState current) {
         GroupCatalogueState state = catalogue.state();
-        GroupMetadata row = state.group(group);
-        ReplicaAssignment assignment = row == null ? null : row.assignment();
-        if (row == null || assignment == null || current.voters().size() < Math.max(3, assignment.minVoters())) {
+        GroupMetadata metadata = state.group(group);
+        ReplicaAssignment assignment = metadata == null ? null : metadata.assignment();
+        if (metadata == null || assignment == null || current.voters().size() < Math.max(3, assignment.minVoters())) {
             return 0;
         }
-        return row.replicas().stream()
+        return metadata.replicas().stream()
                 .filter(replica -> replica.leaving() && current.voters().contains(replica.memberId()))
                 .max(Comparator.<ReplicaMetadata, Boolean>comparing(
                                 replica -> !state.hosts().contains(replica.host()))

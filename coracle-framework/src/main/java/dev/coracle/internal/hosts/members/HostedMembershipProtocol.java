@@ -9,7 +9,7 @@ import dev.coracle.internal.membership.LearnerPromoter;
 import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.DivergenceDetector;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.node.NodeConfig;
@@ -34,13 +34,13 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
     private final LeaderRequestRouter route;
     private final LearnerPromoter promotion;
     private final World.Worker worker;
-    private final MembershipPlanExecutor changer;
-    private final PreferredLeaderTakeover claim;
+    private final MembershipPlanExecutor planExecutor;
+    private final PreferredLeaderTakeover takeover;
 
-    private volatile GroupMetadata row;
+    private volatile GroupMetadata group;
 
     public HostedMembershipProtocol(
-            GroupMetadata row,
+            GroupMetadata group,
             DeferredRaftNodeReference node,
             ReplicatedState<?, ?> replica,
             Supplier<@Nullable LeaderTaskContext> context,
@@ -48,20 +48,20 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
             LearnerPromoter promotion,
             ReplicaChangeReporter reports,
             World.Worker worker,
-            MemberClockAndTimeouts timing) {
-        this.row = row;
+            MemberTiming timing) {
+        this.group = group;
         this.node = node;
         this.replica = replica;
         this.context = context;
         this.route = route;
         this.promotion = promotion;
         this.worker = worker;
-        changer = new MembershipPlanExecutor(this::row, reports, worker, timing);
-        claim = new PreferredLeaderTakeover(route, worker, timing);
+        planExecutor = new MembershipPlanExecutor(this::row, reports, worker, timing);
+        takeover = new PreferredLeaderTakeover(route, worker, timing);
     }
 
     public GroupMetadata row() {
-        return row;
+        return group;
     }
 
     /**
@@ -71,12 +71,12 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
      */
     @Override
     public void configure(NodeConfig.Builder config) {
-        if (row.firstMembers().contains(node.id())) {
-            config.bootstrap(row.firstMembers().stream()
+        if (group.firstMembers().contains(node.id())) {
+            config.bootstrap(group.firstMembers().stream()
                     .map(id -> new Bootstrap.Peer(id, Bytes.EMPTY))
                     .toList());
         }
-        config.groupName(row.name())
+        config.groupName(group.name())
                 .shareCommit(true)
                 .fastFailover(true)
                 .heartbeatNotes(
@@ -88,8 +88,8 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
      * preferred leader, it begins to campaign.
      */
     public void start() {
-        if (row.firstMembers().contains(node.id()) && row.leaderOrder().indexOf(node.id()) == 0) {
-            worker.execute(() -> claim.campaign(Objects.requireNonNull(node.get())));
+        if (group.firstMembers().contains(node.id()) && group.leaderOrder().indexOf(node.id()) == 0) {
+            worker.execute(() -> takeover.campaign(Objects.requireNonNull(node.get())));
         }
         worker.execute(this::check);
     }
@@ -103,14 +103,14 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
     public List<String> warnings() {
         // If this replica is being moved to this host, it is expected to be a learner for a while. Warn about that only
         // when its promotion is overdue.
-        boolean isExpected = row.target() == ReplicaMetadata.hostOf(node.id()) && !promotion.isOverdue();
-        List<String> waiting = row.staying().contains(node.id()) && !isExpected ? promotion.warnings() : List.of();
-        return Stream.concat(waiting.stream(), changer.warnings().stream()).toList();
+        boolean isExpected = group.target() == ReplicaMetadata.hostOf(node.id()) && !promotion.isOverdue();
+        List<String> waiting = group.staying().contains(node.id()) && !isExpected ? promotion.warnings() : List.of();
+        return Stream.concat(waiting.stream(), planExecutor.warnings().stream()).toList();
     }
 
     @Override
     public void leaderChanged(long leader) {
-        changer.setLeading(leader == node.id());
+        planExecutor.setLeading(leader == node.id());
         check();
     }
 
@@ -125,8 +125,8 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
      * cluster's metadata group.
      */
     public void onRow(GroupMetadata current) {
-        if (!current.equals(row)) {
-            row = current;
+        if (!current.equals(group)) {
+            group = current;
             worker.execute(this::check);
         }
     }
@@ -136,12 +136,12 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
         if (local == null || node.hasStopped()) {
             return;
         }
-        GroupMetadata current = row;
+        GroupMetadata current = group;
         if (current.staying().contains(node.id())) {
             promotion.membershipChanged(replica.membership().configuration());
         }
-        changer.check(local);
-        claim.check(local, current.leaderOrder());
+        planExecutor.check(local);
+        takeover.check(local, current.leaderOrder());
     }
 
     public boolean leads() {
@@ -157,7 +157,7 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
         if (local == null) {
             reply.failed(node.notRunning());
         } else {
-            new PreferredLeaderTransfer(local, route, row.leaderOrder(), deadlineNanos, reply).begin();
+            new PreferredLeaderTransfer(local, route, group.leaderOrder(), deadlineNanos, reply).begin();
         }
     }
 }

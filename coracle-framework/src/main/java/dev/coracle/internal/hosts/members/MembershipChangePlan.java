@@ -21,7 +21,7 @@ import java.util.List;
  *     removed
  */
 record MembershipChangePlan(List<Long> additions, List<Long> removals, List<Long> removedKeys, boolean hasArrived) {
-    static MembershipChangePlan of(GroupMetadata row, Membership members, long leader) {
+    static MembershipChangePlan of(GroupMetadata group, Membership members, long leader) {
         ConfState configuration = members.configuration();
         if (configuration.isJoint()) {
             // A replica move is in progress: the new replica is becoming a voter, and the old one a learner. Do
@@ -33,10 +33,11 @@ record MembershipChangePlan(List<Long> additions, List<Long> removals, List<Long
         List<Long> removedKeys = new ArrayList<>();
         // Remove a voter only after its replacements have become voters. Otherwise the group would temporarily have
         // fewer copies of its log than required.
-        boolean allVote = configuration.voters().containsAll(row.staying());
-        ReplicaAssignment assignment = row.assignment();
-        boolean successorsVote = allVote && (assignment == null || row.staying().size() >= assignment.minVoters());
-        for (ReplicaMetadata replica : row.replicas()) {
+        boolean allVote = configuration.voters().containsAll(group.staying());
+        ReplicaAssignment assignment = group.assignment();
+        boolean successorsVote =
+                allVote && (assignment == null || group.staying().size() >= assignment.minVoters());
+        for (ReplicaMetadata replica : group.replicas()) {
             long id = replica.memberId();
             if (members.table().removed().contains(id)) {
                 removedKeys.add(replica.key());
@@ -51,7 +52,7 @@ record MembershipChangePlan(List<Long> additions, List<Long> removals, List<Long
         if (removals.remove(Long.valueOf(leader))) {
             removals.add(leader);
         }
-        boolean hasArrived = row.target() != 0 && allVote && additions.isEmpty() && removals.isEmpty();
+        boolean hasArrived = group.target() != 0 && allVote && additions.isEmpty() && removals.isEmpty();
         return new MembershipChangePlan(additions, removals, removedKeys, hasArrived);
     }
 

@@ -11,7 +11,7 @@ import dev.coracle.internal.membership.RoleChangeTask;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -28,10 +28,10 @@ import org.jspecify.annotations.Nullable;
  * the replica's worker.
  */
 final class MembershipPlanExecutor {
-    private final Supplier<GroupMetadata> row;
+    private final Supplier<GroupMetadata> group;
     private final ReplicaChangeReporter reports;
     private final World.Worker worker;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
 
     /** Whether this replica was the group's leader when leadership was last reported. */
     private boolean leading;
@@ -55,11 +55,8 @@ final class MembershipPlanExecutor {
     private volatile @Nullable String failure;
 
     MembershipPlanExecutor(
-            Supplier<GroupMetadata> row,
-            ReplicaChangeReporter reports,
-            World.Worker worker,
-            MemberClockAndTimeouts timing) {
-        this.row = row;
+            Supplier<GroupMetadata> group, ReplicaChangeReporter reports, World.Worker worker, MemberTiming timing) {
+        this.group = group;
         this.reports = reports;
         this.worker = worker;
         this.timing = timing;
@@ -83,7 +80,7 @@ final class MembershipPlanExecutor {
             return;
         }
         if (leading) {
-            GroupMetadata current = row.get();
+            GroupMetadata current = group.get();
             MembershipChangePlan plan = MembershipChangePlan.of(
                     current, local.replica().membership(), local.node().id());
             reports.add(current, plan);
@@ -107,7 +104,7 @@ final class MembershipPlanExecutor {
      */
     private void change(
             LeaderTaskContext local, Membership members, int turn, long deadlineNanos, Reply<VoidResult> reply) {
-        GroupMetadata current = row.get();
+        GroupMetadata current = group.get();
         MembershipChangePlan plan =
                 MembershipChangePlan.of(current, members, local.node().id());
         if (!plan.additions().isEmpty()) {

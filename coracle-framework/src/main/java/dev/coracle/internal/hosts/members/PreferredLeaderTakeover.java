@@ -4,7 +4,7 @@ import dev.coracle.World;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
@@ -47,7 +47,7 @@ final class PreferredLeaderTakeover {
 
     private final LeaderRequestRouter route;
     private final World.Worker worker;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
 
     private List<Long> order = List.of();
 
@@ -62,7 +62,7 @@ final class PreferredLeaderTakeover {
     /** Whether an attempt to take over the leadership is scheduled or in progress. */
     private boolean busy;
 
-    PreferredLeaderTakeover(LeaderRequestRouter route, World.Worker worker, MemberClockAndTimeouts timing) {
+    PreferredLeaderTakeover(LeaderRequestRouter route, World.Worker worker, MemberTiming timing) {
         this.route = route;
         this.worker = worker;
         this.timing = timing;

@@ -10,7 +10,7 @@ import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.command.ProposeTask;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.node.Reply;
 import java.util.LinkedHashSet;
@@ -27,7 +27,7 @@ import java.util.function.Function;
 public final class ReplicaChangeReporter {
     private final LeaderRequestRouter root;
     private final World.Worker worker;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
 
     // The next three sets hold the reports that have not been committed to the cluster's metadata yet, and are used
     // only on the worker thread. "keys" identifies the removed replicas of groups that run on every voting host.
@@ -38,7 +38,7 @@ public final class ReplicaChangeReporter {
 
     private boolean sending;
 
-    public ReplicaChangeReporter(LeaderRequestRouter root, World.Worker worker, MemberClockAndTimeouts timing) {
+    public ReplicaChangeReporter(LeaderRequestRouter root, World.Worker worker, MemberTiming timing) {
         this.root = root;
         this.worker = worker;
         this.timing = timing;
@@ -49,20 +49,20 @@ public final class ReplicaChangeReporter {
      * {@code plan}. These can be removals of replicas, and the move of a replica to another host. Retries until the
      * report is committed. Thread-safe.
      */
-    void add(GroupMetadata row, MembershipChangePlan plan) {
+    void add(GroupMetadata group, MembershipChangePlan plan) {
         if (plan.removedKeys().isEmpty() && !plan.hasArrived()) {
             return;
         }
         worker.execute(() -> {
-            if (row.assignment() == null) {
+            if (group.assignment() == null) {
                 keys.addAll(plan.removedKeys());
             } else {
-                plan.removedKeys().forEach(key -> reports.add(new Settle.Report(row.name(), key, true)));
+                plan.removedKeys().forEach(key -> reports.add(new Settle.Report(group.name(), key, true)));
             }
             if (plan.hasArrived()) {
                 reports.add(new Settle.Report(
-                        row.name(),
-                        Objects.requireNonNull(row.replicaOn(row.target())).key(),
+                        group.name(),
+                        Objects.requireNonNull(group.replicaOn(group.target())).key(),
                         false));
             }
             if (!sending) {

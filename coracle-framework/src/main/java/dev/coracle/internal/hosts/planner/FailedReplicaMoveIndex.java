@@ -17,24 +17,24 @@ final class FailedReplicaMoveIndex {
     private final Map<Long, List<FailedReplicaMove>> byGroup;
     private final Map<Long, List<FailedReplicaMove>> recentByHost;
 
-    FailedReplicaMoveIndex(HostZonesAndCapacities survey) {
-        List<FailedReplicaMove> all = survey.failures();
+    FailedReplicaMoveIndex(HostZonesAndCapacities hostInfo) {
+        List<FailedReplicaMove> all = hostInfo.failures();
         byGroup = all.stream().collect(Collectors.groupingBy(FailedReplicaMove::group));
         recentByHost =
                 all.stream().filter(FailedReplicaMove::recent).collect(Collectors.groupingBy(FailedReplicaMove::host));
     }
 
     /** Returns a group's failed moves, oldest first. */
-    List<FailedReplicaMove> of(GroupMetadata row) {
-        return byGroup.getOrDefault(row.id(), List.of());
+    List<FailedReplicaMove> of(GroupMetadata group) {
+        return byGroup.getOrDefault(group.id(), List.of());
     }
 
     /**
      * Returns a number that tells how recently a move of the group to the host has failed. The number is higher for a
      * more recent failure, and is 0 if no such move has failed.
      */
-    int rank(GroupMetadata row, long host) {
-        return of(row).stream().map(FailedReplicaMove::host).toList().lastIndexOf(host) + 1;
+    int rank(GroupMetadata group, long host) {
+        return of(group).stream().map(FailedReplicaMove::host).toList().lastIndexOf(host) + 1;
     }
 
     boolean barsAll(long host) {
@@ -45,10 +45,10 @@ final class FailedReplicaMoveIndex {
      * Returns the recently failed replica move that rules out moving the group to the host, or null if there is none.
      */
     @Nullable
-    FailedReplicaMove barring(GroupMetadata row, long host) {
+    FailedReplicaMove barring(GroupMetadata group, long host) {
         List<FailedReplicaMove> recent = recentByHost.getOrDefault(host, List.of());
         for (FailedReplicaMove failure : recent) {
-            if (failure.group() == row.id()) {
+            if (failure.group() == group.id()) {
                 return failure;
             }
         }

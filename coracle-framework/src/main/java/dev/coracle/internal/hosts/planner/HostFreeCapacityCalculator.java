@@ -20,50 +20,50 @@ public final class HostFreeCapacityCalculator {
 
     public static final int MAX_HEAP_PERCENT = 80;
 
-    private final HostZonesAndCapacities survey;
+    private final HostZonesAndCapacities hostInfo;
     private final Map<Long, Long> usedHeapBytes = new HashMap<>();
     private final Map<Long, Long> reservedHeapBytes = new HashMap<>();
     private final Map<Long, Long> reservedDiskBytes = new HashMap<>();
     private final Map<Long, GroupSize> sizes = new HashMap<>();
 
-    HostFreeCapacityCalculator(GroupCatalogueState state, HostZonesAndCapacities survey) {
-        this.survey = survey;
-        for (GroupMetadata row : state.groups().values()) {
-            for (long host : row.hosts()) {
-                if (host == row.target()) {
-                    reserve(row, host);
-                } else if (survey.figuresOf(host).restoring().contains(row.id())) {
-                    reservedHeapBytes.merge(host, needed(row, host).heapBytes(), Long::sum);
+    HostFreeCapacityCalculator(GroupCatalogueState state, HostZonesAndCapacities hostInfo) {
+        this.hostInfo = hostInfo;
+        for (GroupMetadata group : state.groups().values()) {
+            for (long host : group.hosts()) {
+                if (host == group.target()) {
+                    reserve(group, host);
+                } else if (hostInfo.figuresOf(host).restoring().contains(group.id())) {
+                    reservedHeapBytes.merge(host, needed(group, host).heapBytes(), Long::sum);
                 }
             }
         }
     }
 
-    void reserve(GroupMetadata row, long host) {
-        GroupSize needed = needed(row, host);
+    void reserve(GroupMetadata group, long host) {
+        GroupSize needed = needed(group, host);
         reservedHeapBytes.merge(host, needed.heapBytes(), Long::sum);
         reservedDiskBytes.merge(host, needed.bytes(), Long::sum);
     }
 
-    boolean fits(GroupMetadata row, long host) {
-        return fitsHeap(row, host) && fitsDisk(row, host);
+    boolean fits(GroupMetadata group, long host) {
+        return fitsHeap(group, host) && fitsDisk(group, host);
     }
 
-    boolean fitsHeap(GroupMetadata row, long host) {
-        return survey.figuresOf(host).room().heapBytes() == 0
-                || needed(row, host).heapBytes() <= heapLeft(host);
+    boolean fitsHeap(GroupMetadata group, long host) {
+        return hostInfo.figuresOf(host).room().heapBytes() == 0
+                || needed(group, host).heapBytes() <= heapLeft(host);
     }
 
-    private boolean fitsDisk(GroupMetadata row, long host) {
-        return survey.figuresOf(host).room().freeDiskBytes() < 0
-                || needed(row, host).bytes() <= diskLeft(host);
+    private boolean fitsDisk(GroupMetadata group, long host) {
+        return hostInfo.figuresOf(host).room().freeDiskBytes() < 0
+                || needed(group, host).bytes() <= diskLeft(host);
     }
 
     /** Returns a message that explains why a replica does not fit on a host, including the sizes involved. */
-    String shortage(GroupMetadata row, long host) {
-        HostRoom room = survey.figuresOf(host).room();
-        GroupSize needed = needed(row, host);
-        boolean ofDisk = !fitsDisk(row, host);
+    String shortage(GroupMetadata group, long host) {
+        HostRoom room = hostInfo.figuresOf(host).room();
+        GroupSize needed = needed(group, host);
+        boolean ofDisk = !fitsDisk(group, host);
         long reservedBytes = (ofDisk ? reservedDiskBytes : reservedHeapBytes).getOrDefault(host, 0L);
         return MemberIds.nameOf(host) + " has no room for "
                 + (ofDisk
@@ -75,7 +75,7 @@ public final class HostFreeCapacityCalculator {
     }
 
     private long heapLeft(long host) {
-        HostRoom room = survey.figuresOf(host).room();
+        HostRoom room = hostInfo.figuresOf(host).room();
         return room.heapBytes() / 100 * MAX_HEAP_PERCENT
                 - replicaHeapBytes(host)
                 - reservedHeapBytes.getOrDefault(host, 0L);
@@ -84,13 +84,13 @@ public final class HostFreeCapacityCalculator {
     private long replicaHeapBytes(long host) {
         return usedHeapBytes.computeIfAbsent(
                 host,
-                id -> survey.figuresOf(id).sizes().values().stream()
+                id -> hostInfo.figuresOf(id).sizes().values().stream()
                         .mapToLong(GroupSize::heapBytes)
                         .sum());
     }
 
     private long diskLeft(long host) {
-        return survey.figuresOf(host).room().freeDiskBytes()
+        return hostInfo.figuresOf(host).room().freeDiskBytes()
                 - MIN_DISK_BYTES
                 - reservedDiskBytes.getOrDefault(host, 0L);
     }
@@ -99,10 +99,10 @@ public final class HostFreeCapacityCalculator {
      * Returns how much more disk space and heap a group's replica will need on a host. This is the replica's full size
      * minus the part that the host has already reported as used.
      */
-    private GroupSize needed(GroupMetadata row, long host) {
-        GroupSize whole = sizes.computeIfAbsent(row.id(), id -> survey.sizeOf(row));
-        GroupSize loaded = survey.figuresOf(host).sizes().getOrDefault(row.id(), new GroupSize(0, 0));
-        HostResourceReport.Arrival arrival = survey.figuresOf(host).arrivals().get(row.id());
+    private GroupSize needed(GroupMetadata group, long host) {
+        GroupSize whole = sizes.computeIfAbsent(group.id(), id -> hostInfo.sizeOf(group));
+        GroupSize loaded = hostInfo.figuresOf(host).sizes().getOrDefault(group.id(), new GroupSize(0, 0));
+        HostResourceReport.Arrival arrival = hostInfo.figuresOf(host).arrivals().get(group.id());
         return new GroupSize(
                 Math.max(0, whole.bytes() - (arrival == null ? loaded.bytes() : arrival.bytes())),
                 Math.max(0, whole.heapBytes() - loaded.heapBytes()));

@@ -13,20 +13,20 @@ import java.util.Map;
  */
 final class HostLoadRanking {
 
-    private final HostZonesAndCapacities survey;
+    private final HostZonesAndCapacities hostInfo;
     private final String leaderZone;
     private final Map<ReplicaCountsByHost.Share, Integer> ofTypes;
     private final Map<Long, Integer> totals = new HashMap<>();
     private final Map<Long, Integer> leaders;
     private final Map<Long, Integer> leaving;
 
-    HostLoadRanking(GroupCatalogueState state, HostZonesAndCapacities survey) {
-        this.survey = survey;
-        leaderZone = survey.agreedLeaderZone(state.hosts()).orElse("");
-        ReplicaCountsByHost census = state.groups().census();
-        ofTypes = new HashMap<>(census.staying());
-        leaders = new HashMap<>(census.leaders());
-        leaving = new HashMap<>(census.replicas());
+    HostLoadRanking(GroupCatalogueState state, HostZonesAndCapacities hostInfo) {
+        this.hostInfo = hostInfo;
+        leaderZone = hostInfo.agreedLeaderZone(state.hosts()).orElse("");
+        ReplicaCountsByHost replicaCounts = state.groups().census();
+        ofTypes = new HashMap<>(replicaCounts.staying());
+        leaders = new HashMap<>(replicaCounts.leaders());
+        leaving = new HashMap<>(replicaCounts.replicas());
         ofTypes.forEach((share, count) -> totals.merge(share.host(), count, Integer::sum));
         leaving.replaceAll((host, all) -> all - replicas(host));
     }
@@ -64,7 +64,7 @@ final class HostLoadRanking {
     int zoneExcess(Collection<Long> hosts, int replicas) {
         Map<String, Integer> counts = new HashMap<>();
         hosts.stream()
-                .map(survey::zoneOf)
+                .map(hostInfo::zoneOf)
                 .filter(zone -> !zone.isEmpty())
                 .forEach(zone -> counts.merge(zone, 1, Integer::sum));
         int dispensable = Math.max(1, (replicas - 1) / 2);
@@ -95,7 +95,7 @@ final class HostLoadRanking {
     }
 
     boolean isOutsideLeaderZone(long host) {
-        return !leaderZone.isEmpty() && !leaderZone.equals(survey.zoneOf(host));
+        return !leaderZone.isEmpty() && !leaderZone.equals(hostInfo.zoneOf(host));
     }
 
     /**

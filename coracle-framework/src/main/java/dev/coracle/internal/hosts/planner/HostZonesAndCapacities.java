@@ -34,10 +34,10 @@ public record HostZonesAndCapacities(
     }
 
     /** Returns the largest size that any host reports for a replica of the group, or empty if none does. */
-    Optional<GroupSize> reportedSize(GroupMetadata row) {
-        return row.replicas().stream()
+    Optional<GroupSize> reportedSize(GroupMetadata group) {
+        return group.replicas().stream()
                 .flatMap(replica ->
-                        Stream.ofNullable(figuresOf(replica.host()).sizes().get(row.id())))
+                        Stream.ofNullable(figuresOf(replica.host()).sizes().get(group.id())))
                 .reduce((one, other) -> new GroupSize(
                         Math.max(one.bytes(), other.bytes()), Math.max(one.heapBytes(), other.heapBytes())));
     }
@@ -46,16 +46,16 @@ public record HostZonesAndCapacities(
      * Returns a group's size, or zero if no host reports it. Hosts that run an older version report no sizes, but their
      * replicas must still be movable.
      */
-    public GroupSize sizeOf(GroupMetadata row) {
-        return reportedSize(row).orElse(new GroupSize(0, 0));
+    public GroupSize sizeOf(GroupMetadata group) {
+        return reportedSize(group).orElse(new GroupSize(0, 0));
     }
 
     /**
      * Returns the progress of the replica that is being moved to a new host. Returns null if the group has no move in
      * progress, if the new replica is already a voter, or if its host has not reported.
      */
-    public HostResourceReport.@Nullable Arrival arrivalOf(GroupMetadata row) {
-        return figuresOf(row.target()).arrivals().get(row.id());
+    public HostResourceReport.@Nullable Arrival arrivalOf(GroupMetadata group) {
+        return figuresOf(group.target()).arrivals().get(group.id());
     }
 
     List<FailedReplicaMove> failures() {
@@ -69,14 +69,14 @@ public record HostZonesAndCapacities(
      * Returns why the target host of a group's replica move cannot take the replica, or null if it can or no move is in
      * progress.
      */
-    public @Nullable String troubleOfMove(GroupMetadata row) {
-        if (row.target() == 0) {
+    public @Nullable String troubleOfMove(GroupMetadata group) {
+        if (group.target() == 0) {
             return null;
         }
-        if (!answers(row.target()) || lacks(row.target(), row.traits().type()) || runs(row.target(), row)) {
-            return refusal(row.target(), row.traits().type());
+        if (!answers(group.target()) || lacks(group.target(), group.traits().type()) || runs(group.target(), group)) {
+            return refusal(group.target(), group.traits().type());
         }
-        HostResourceReport.Arrival arrival = arrivalOf(row);
+        HostResourceReport.Arrival arrival = arrivalOf(group);
         return arrival == null
                 ? "its new replica has stopped"
                 : (arrival.givenUp() ? "" : "its new replica has stopped: ") + arrival.failure();
@@ -86,10 +86,10 @@ public record HostZonesAndCapacities(
      * Returns how many of a group's replicas have all of its data. This excludes replicas on removed hosts, replicas on
      * unreachable non-voting hosts, and the new replica of an unfinished or aborted move.
      */
-    int copies(GroupMetadata row, List<Long> voters) {
-        return (int) row.replicas().stream()
-                .filter(replica -> replica.host() != row.target() && !isLost(replica.host(), voters))
-                .filter(replica -> !(replica.leaving() && row.target() == 0 && voters.contains(replica.host())))
+    int copies(GroupMetadata group, List<Long> voters) {
+        return (int) group.replicas().stream()
+                .filter(replica -> replica.host() != group.target() && !isLost(replica.host(), voters))
+                .filter(replica -> !(replica.leaving() && group.target() == 0 && voters.contains(replica.host())))
                 .count();
     }
 
@@ -102,11 +102,11 @@ public record HostZonesAndCapacities(
      * Returns whether a group has fewer complete replicas than it should, or still lists a replica on a host that is
      * lost.
      */
-    public boolean missesCopy(GroupMetadata row, List<Long> voters) {
-        ReplicaAssignment assignment = row.assignment();
+    public boolean missesCopy(GroupMetadata group, List<Long> voters) {
+        ReplicaAssignment assignment = group.assignment();
         return assignment != null
-                && (copies(row, voters) < assignment.replicas()
-                        || row.hosts().stream().anyMatch(host -> isLost(host, voters)));
+                && (copies(group, voters) < assignment.replicas()
+                        || group.hosts().stream().anyMatch(host -> isLost(host, voters)));
     }
 
     public boolean answers(long host) {
@@ -133,10 +133,10 @@ public record HostZonesAndCapacities(
     }
 
     /** Returns the ID of the host that reports leading the group, or 0 if none does. */
-    public long leaderOf(GroupMetadata row) {
-        for (var replica : row.replicas()) {
+    public long leaderOf(GroupMetadata group) {
+        for (var replica : group.replicas()) {
             HostPlacementInfo profile = profiles.get(replica.host());
-            if (profile != null && profile.leading().contains(row.id())) {
+            if (profile != null && profile.leading().contains(group.id())) {
                 return replica.host();
             }
         }
@@ -144,9 +144,9 @@ public record HostZonesAndCapacities(
     }
 
     /** Returns whether a host has responded, and has not reported its replica of the group as stopped. */
-    public boolean runs(long host, GroupMetadata row) {
+    public boolean runs(long host, GroupMetadata group) {
         HostPlacementInfo profile = profiles.get(host);
-        return profile != null && !profile.stopped().contains(row.id());
+        return profile != null && !profile.stopped().contains(group.id());
     }
 
     /** Returns a sentence that says why a host cannot take a replica of the given group type, or null if it can. */

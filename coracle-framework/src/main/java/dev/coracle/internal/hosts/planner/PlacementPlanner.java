@@ -46,7 +46,7 @@ public final class PlacementPlanner {
     private static final int MOVES_PER_HOST = 2;
 
     private final GroupCatalogueState state;
-    private final HostZonesAndCapacities survey;
+    private final HostZonesAndCapacities hostInfo;
     private final FailedReplicaMoveIndex failures;
     private final HostLoadRanking loads;
     private final List<Rearrange.Step> steps = new ArrayList<>();
@@ -58,7 +58,7 @@ public final class PlacementPlanner {
      * The hosts' free capacity, or null until it is first needed. It is computed lazily because that visits all groups,
      * which would slow down every group creation.
      */
-    private @Nullable HostFreeCapacityCalculator rooms;
+    private @Nullable HostFreeCapacityCalculator freeCapacity;
 
     /**
      * The groups that may be moved to improve the balance, by group type. These are the groups that have all their
@@ -66,11 +66,11 @@ public final class PlacementPlanner {
      */
     private final Map<String, List<GroupMetadata>> movable = new TreeMap<>();
 
-    public PlacementPlanner(GroupCatalogueState state, HostZonesAndCapacities survey) {
+    public PlacementPlanner(GroupCatalogueState state, HostZonesAndCapacities hostInfo) {
         this.state = state;
-        this.survey = survey;
-        failures = new FailedReplicaMoveIndex(survey);
-        loads = new HostLoadRanking(state, survey);
+        this.hostInfo = hostInfo;
+        failures = new FailedReplicaMoveIndex(hostInfo);
+        loads = new HostLoadRanking(state, hostInfo);
     }
 
     /** Returns the voting hosts that can take a replica of the given type. */
@@ -84,7 +84,7 @@ public final class PlacementPlanner {
         if (!state.hosts().contains(host)) {
             return MemberIds.nameOf(host) + " is none of the hosts that vote, which are " + state.hosts();
         }
-        String refusal = survey.refusal(host, type);
+        String refusal = hostInfo.refusal(host, type);
         if (refusal == null && loads.isFull(host)) {
             return MemberIds.nameOf(host) + " has no room: it runs " + GroupCatalogueState.MAX_REPLICAS + " replicas";
         }
@@ -92,20 +92,20 @@ public final class PlacementPlanner {
     }
 
     private HostFreeCapacityCalculator rooms() {
-        if (rooms == null) {
-            rooms = new HostFreeCapacityCalculator(state, survey);
+        if (freeCapacity == null) {
+            freeCapacity = new HostFreeCapacityCalculator(state, hostInfo);
         }
-        return rooms;
+        return freeCapacity;
     }
 
     /**
      * Returns why a host cannot take a replica of a group, or null if it can. Unlike {@link #refusal}, also checks the
      * group's size.
      */
-    private @Nullable String refusalOf(GroupMetadata row, long host) {
-        String refusal = refusal(host, row.traits().type());
-        lacksHeap |= !rooms().fitsHeap(row, host);
-        return refusal != null || rooms().fits(row, host) ? refusal : rooms().shortage(row, host);
+    private @Nullable String refusalOf(GroupMetadata group, long host) {
+        String refusal = refusal(host, group.traits().type());
+        lacksHeap |= !rooms().fitsHeap(group, host);
+        return refusal != null || rooms().fits(group, host) ? refusal : rooms().shortage(group, host);
     }
 
     /**
@@ -113,9 +113,9 @@ public final class PlacementPlanner {
      * {@link #refusalOf}, a recently failed move to that host prevents the move. Moves that an operator requests skip
      * this extra check.
      */
-    private @Nullable String hindrance(GroupMetadata row, long host) {
-        FailedReplicaMove failure = failures.barring(row, host);
-        return failure == null ? refusalOf(row, host) : failure.describe();
+    private @Nullable String hindrance(GroupMetadata group, long host) {
+        FailedReplicaMove failure = failures.barring(group, host);
+        return failure == null ? refusalOf(group, host) : failure.describe();
     }
 
     /**
@@ -168,7 +168,7 @@ public final class PlacementPlanner {
                 ? state.hosts().size()
                 : Math.min(replicas, state.hosts().size());
         int silent = (int)
-                state.hosts().stream().filter(host -> !survey.answers(host)).count();
+                state.hosts().stream().filter(host -> !hostInfo.answers(host)).count();
         int needed = replicas == 0 ? wanted / 2 + 1 : Math.max(wanted / 2 + 1, wanted - silent);
         if (takers(type).size() < needed
                 || (replicas == 0 && state.hosts().stream().anyMatch(loads::isFull))) {
@@ -197,8 +197,8 @@ public final class PlacementPlanner {
             // replica starts to vote once its host is running and has the type. This is safer than omitting the
             // replicas, because a group with only two replicas cannot survive the loss of one disk.
             state.hosts().stream()
-                    .filter(host -> survey.mayTakeLater(host, type) && !loads.isFull(host))
-                    .sorted(Comparator.comparing(survey::answers).thenComparing(loads.emptiestFirst(type)))
+                    .filter(host -> hostInfo.mayTakeLater(host, type) && !loads.isFull(host))
+                    .sorted(Comparator.comparing(hostInfo::answers).thenComparing(loads.emptiestFirst(type)))
                     .limit(Math.min(replicas, 2 * hosts.size() - 1) - hosts.size())
                     .forEach(hosts::add);
             loads.add(type, hosts, leader, 1);
@@ -213,28 +213,28 @@ public final class PlacementPlanner {
      *
      * @throws IllegalArgumentException with the reason if the move is not possible
      */
-    public Rearrange.Step move(GroupMetadata row, long from, long to) {
-        ReplicaAssignment assignment = row.assignment();
-        List<Long> hosts = row.hosts(false);
+    public Rearrange.Step move(GroupMetadata group, long from, long to) {
+        ReplicaAssignment assignment = group.assignment();
+        List<Long> hosts = group.hosts(false);
         String refusal;
         if (assignment == null) {
             refusal = "it runs on every host; give its type a number of replicas";
-        } else if (row.target() != 0 || !row.hosts(true).isEmpty()) {
+        } else if (group.target() != 0 || !group.hosts(true).isEmpty()) {
             refusal = "it is being moved already; wait until that has ended, or cancel it";
         } else if (!hosts.contains(from) || hosts.contains(to)) {
             refusal = "its replicas are on the hosts " + hosts
                     + "; name one of those as the source, and another as the target";
-        } else if (survey.leaderOf(row) == 0) {
+        } else if (hostInfo.leaderOf(group) == 0) {
             refusal = "it has no leader";
         } else if (movesTo().getOrDefault(to, 0) >= MOVES_PER_HOST) {
             refusal = MemberIds.nameOf(to) + " is receiving " + MOVES_PER_HOST + " replicas already; wait for them";
         } else {
-            refusal = refusalOf(row, to);
+            refusal = refusalOf(group, to);
         }
         if (refusal != null) {
-            throw new IllegalArgumentException("\"" + row.name() + "\" cannot be moved: " + refusal);
+            throw new IllegalArgumentException("\"" + group.name() + "\" cannot be moved: " + refusal);
         }
-        addMove(row, from, to, "");
+        addMove(group, from, to, "");
         return steps.get(0);
     }
 
@@ -243,13 +243,13 @@ public final class PlacementPlanner {
      *
      * @throws IllegalArgumentException if the group has no move to undo
      */
-    public Rearrange.Step cancel(GroupMetadata row) {
-        if (row.target() != 0) {
-            undo(row);
+    public Rearrange.Step cancel(GroupMetadata group) {
+        if (group.target() != 0) {
+            undo(group);
         }
         if (steps.isEmpty()) {
-            throw new IllegalArgumentException(
-                    "\"" + row.name() + "\" has no move to cancel; its replicas are on the hosts " + row.hosts(false));
+            throw new IllegalArgumentException("\"" + group.name()
+                    + "\" has no move to cancel; its replicas are on the hosts " + group.hosts(false));
         }
         return steps.get(0);
     }
@@ -262,23 +262,24 @@ public final class PlacementPlanner {
      * @throws IllegalArgumentException if a replica fits on no other host
      */
     public void requireRoomFor(List<Long> drained) {
-        for (GroupMetadata row : byUrgency()) {
-            List<Long> hosts = new ArrayList<>(keepers(row));
-            while (row.assignment() != null && hosts.size() < replicasOf(row)) {
-                Optional<Long> target = bestTarget(row, hosts, replicasOf(row), host -> refusalOf(row, host) == null);
+        for (GroupMetadata group : byUrgency()) {
+            List<Long> hosts = new ArrayList<>(keepers(group));
+            while (group.assignment() != null && hosts.size() < replicasOf(group)) {
+                Optional<Long> target =
+                        bestTarget(group, hosts, replicasOf(group), host -> refusalOf(group, host) == null);
                 if (target.isEmpty()) {
                     boolean lacksRoom = state.hosts().stream()
-                            .anyMatch(host -> !hosts.contains(host) && mayKeep(host, row) && survey.answers(host));
-                    if (!Collections.disjoint(row.hosts(false), drained) && lacksRoom) {
-                        throw new IllegalArgumentException("\"" + row.name() + "\" fits on no other host: "
-                                + refusals(hosts, host -> refusalOf(row, host))
+                            .anyMatch(host -> !hosts.contains(host) && mayKeep(host, group) && hostInfo.answers(host));
+                    if (!Collections.disjoint(group.hosts(false), drained) && lacksRoom) {
+                        throw new IllegalArgumentException("\"" + group.name() + "\" fits on no other host: "
+                                + refusals(hosts, host -> refusalOf(group, host))
                                 + ". Add a host or make room first. If the host's files are gone, remove it as lost");
                     }
                     break;
                 }
                 hosts.add(target.get());
-                rooms().reserve(row, target.get());
-                loads.add(row.traits().type(), List.of(target.get()), 0, 1);
+                rooms().reserve(group, target.get());
+                loads.add(group.traits().type(), List.of(target.get()), 0, 1);
             }
         }
     }
@@ -291,19 +292,19 @@ public final class PlacementPlanner {
         Map<Boolean, List<GroupMetadata>> needy = state.groups().values().stream()
                 .sorted(Comparator.comparingInt(GroupMetadata::additions).thenComparingLong(GroupMetadata::id))
                 .collect(Collectors.partitioningBy(
-                        row -> row.assignment() != null && keepers(row).size() < replicasOf(row)));
-        Comparator<GroupMetadata> order = Comparator.<GroupMetadata, Boolean>comparing(row -> !missesCopy(row))
-                .thenComparingInt(row -> survey.copies(row, state.hosts()))
-                .thenComparingInt(row -> failures.of(row).size())
-                .thenComparingLong(row -> -survey.sizeOf(row).bytes());
+                        group -> group.assignment() != null && keepers(group).size() < replicasOf(group)));
+        Comparator<GroupMetadata> order = Comparator.<GroupMetadata, Boolean>comparing(group -> !missesCopy(group))
+                .thenComparingInt(group -> hostInfo.copies(group, state.hosts()))
+                .thenComparingInt(group -> failures.of(group).size())
+                .thenComparingLong(group -> -hostInfo.sizeOf(group).bytes());
         return Stream.concat(
                         needy.getOrDefault(true, List.of()).stream().sorted(order),
                         needy.getOrDefault(false, List.of()).stream())
                 .toList();
     }
 
-    private boolean missesCopy(GroupMetadata row) {
-        return survey.missesCopy(row, state.hosts());
+    private boolean missesCopy(GroupMetadata group) {
+        return hostInfo.missesCopy(group, state.hosts());
     }
 
     /**
@@ -313,33 +314,34 @@ public final class PlacementPlanner {
      */
     public PlacementPlan plan(Map<Long, String> failed) {
         Map<String, Optional<Integer>> agreed = new HashMap<>();
-        List<GroupMetadata> rows = byUrgency();
-        for (GroupMetadata row : rows) {
-            ReplicaAssignment assignment = row.assignment();
+        List<GroupMetadata> groups = byUrgency();
+        for (GroupMetadata group : groups) {
+            ReplicaAssignment assignment = group.assignment();
             int replicas = agreed.computeIfAbsent(
-                            row.traits().type(), type -> survey.agreedReplicas(state.hosts(), type))
+                            group.traits().type(), type -> hostInfo.agreedReplicas(state.hosts(), type))
                     .orElse(assignment == null ? 0 : assignment.replicas());
-            if (isMovedWithoutLeader(row, replicas)) {
-                obstacles.add("\"" + row.name() + "\" has a move that cannot end: " + whyNoLeader(row));
+            if (isMovedWithoutLeader(group, replicas)) {
+                obstacles.add("\"" + group.name() + "\" has a move that cannot end: " + whyNoLeader(group));
             }
-            if (row.target() == 0) {
+            if (group.target() == 0) {
                 if (replicas > 0) {
-                    mend(row, replicas);
+                    mend(group, replicas);
                 }
-            } else if (failed.containsKey(row.id()) || !mayKeep(row.target(), row)) {
-                reasons.put(row.name(), failed.getOrDefault(row.id(), whyGone(row.target())));
-                undo(row);
+            } else if (failed.containsKey(group.id()) || !mayKeep(group.target(), group)) {
+                reasons.put(group.name(), failed.getOrDefault(group.id(), whyGone(group.target())));
+                undo(group);
             } else {
                 // A move is in progress. Unassign the group from any host that has left the cluster in the meantime.
                 // The move waits for the replicas on all assigned hosts, so a departed host would block it forever.
-                add(row, filledUp(keepers(row), row, replicasOf(row)), replicasOf(row), row.target());
+                add(group, filledUp(keepers(group), group, replicasOf(group)), replicasOf(group), group.target());
             }
         }
         int needed = steps.size();
         movable.forEach(this::spreadOverZones);
         movable.forEach(this::evenOut);
         movable.forEach(this::noteBarredMoves);
-        if (steps.isEmpty() && rows.stream().allMatch(row -> row.target() == 0 || survey.leaderOf(row) == 0)) {
+        if (steps.isEmpty()
+                && groups.stream().allMatch(group -> group.target() == 0 || hostInfo.leaderOf(group) == 0)) {
             spreadLeaders();
         }
         return schedule(needed, failed.keySet());
@@ -352,113 +354,118 @@ public final class PlacementPlanner {
      * if all of the group's replicas are running, because they will soon elect a leader. The result is also false for a
      * group that lacks replicas, because {@link #mend} reports that problem instead.
      */
-    private boolean isMovedWithoutLeader(GroupMetadata row, int replicas) {
-        return row.assignment() != null
-                && (row.target() != 0
-                        || (!row.hosts(true).isEmpty() && keepers(row).size() >= replicas))
-                && survey.leaderOf(row) == 0
-                && !allRun(row.hosts(), row);
+    private boolean isMovedWithoutLeader(GroupMetadata group, int replicas) {
+        return group.assignment() != null
+                && (group.target() != 0
+                        || (!group.hosts(true).isEmpty() && keepers(group).size() >= replicas))
+                && hostInfo.leaderOf(group) == 0
+                && !allRun(group.hosts(), group);
     }
 
     private String whyGone(long host) {
         return MemberIds.nameOf(host)
                 + (state.hosts().contains(host)
                         ? " lacks its type"
-                        : survey.members().contains(host) ? " no longer votes" : " was removed");
+                        : hostInfo.members().contains(host) ? " no longer votes" : " was removed");
     }
 
-    private boolean mayKeep(long host, GroupMetadata row) {
-        return state.hosts().contains(host) && !survey.lacks(host, row.traits().type());
+    private boolean mayKeep(long host, GroupMetadata group) {
+        return state.hosts().contains(host)
+                && !hostInfo.lacks(host, group.traits().type());
     }
 
-    private List<Long> keepers(GroupMetadata row) {
-        return row.hosts(false).stream().filter(host -> mayKeep(host, row)).toList();
+    private List<Long> keepers(GroupMetadata group) {
+        return group.hosts(false).stream().filter(host -> mayKeep(host, group)).toList();
     }
 
     /**
      * Fills up a group's list of hosts to at most {@code replicas} entries. The added hosts are reachable non-voters
      * that still run a replica of the group, so that those replicas are kept until they can be replaced.
      */
-    private List<Long> filledUp(List<Long> hosts, GroupMetadata row, int replicas) {
-        Stream<Long> running = row.replicas().stream()
+    private List<Long> filledUp(List<Long> hosts, GroupMetadata group, int replicas) {
+        Stream<Long> running = group.replicas().stream()
                 .map(ReplicaMetadata::host)
-                .filter(host -> !state.hosts().contains(host) && survey.runs(host, row))
+                .filter(host -> !state.hosts().contains(host) && hostInfo.runs(host, group))
                 .sorted(Comparator.comparingInt(host -> loads.zoneExcess(with(hosts, host), replicas)));
         return Stream.concat(hosts.stream(), running.limit(Math.max(0, replicas - hosts.size())))
                 .toList();
     }
 
-    private void undo(GroupMetadata row) {
-        int replicas = replicasOf(row);
+    private void undo(GroupMetadata group) {
+        int replicas = replicasOf(group);
         List<Long> hosts = Stream.concat(
-                        row.hosts(false).stream().filter(host -> host != row.target()),
+                        group.hosts(false).stream().filter(host -> host != group.target()),
 
                         // Cancel the removal of replicas that were leaving the group. Prefer hosts to which no move has
                         // failed, because a failed move may be the reason why a replica was leaving.
-                        row.hosts(true).stream()
-                                .filter(host -> mayKeep(host, row))
-                                .sorted(Comparator.comparingInt(host -> failures.rank(row, host))))
+                        group.hosts(true).stream()
+                                .filter(host -> mayKeep(host, group))
+                                .sorted(Comparator.comparingInt(host -> failures.rank(group, host))))
                 .limit(replicas)
                 .toList();
         // If no suitable host remains, leave the group's replica where it is until another host can take it, even if
         // its current host is being drained.
-        add(row, hosts.isEmpty() ? row.hosts(true) : hosts, replicas, 0);
+        add(group, hosts.isEmpty() ? group.hosts(true) : hosts, replicas, 0);
     }
 
-    private void mend(GroupMetadata row, int replicas) {
-        String type = row.traits().type();
-        List<Long> hosts = keepers(row);
-        boolean hasLeader = survey.leaderOf(row) != 0;
+    private void mend(GroupMetadata group, int replicas) {
+        String type = group.traits().type();
+        List<Long> hosts = keepers(group);
+        boolean hasLeader = hostInfo.leaderOf(group) != 0;
         if (hosts.size() != replicas) {
             reasons.put(
-                    row.name(),
-                    row.hosts().stream()
-                            .filter(host -> !mayKeep(host, row))
+                    group.name(),
+                    group.hosts().stream()
+                            .filter(host -> !mayKeep(host, group))
                             .findFirst()
                             .map(this::whyGone)
                             .orElse("it has " + hosts.size() + " replicas, and should have " + replicas));
         }
         if (hosts.size() < replicas) {
             Optional<Long> target = hasLeader
-                    ? bestTarget(row, hosts, replicas, host -> hindrance(row, host) == null)
+                    ? bestTarget(group, hosts, replicas, host -> hindrance(group, host) == null)
                     : Optional.empty();
             if (target.isEmpty()) {
-                obstacles.add("\"" + row.name() + "\" has " + hosts.size() + " of its " + replicas
+                obstacles.add("\"" + group.name() + "\" has " + hosts.size() + " of its " + replicas
                         + " replicas on hosts that can keep them: "
-                        + (hasLeader ? refusals(hosts, host -> hindrance(row, host)) : whyNoLeader(row)));
+                        + (hasLeader ? refusals(hosts, host -> hindrance(group, host)) : whyNoLeader(group)));
             }
             // If no host can take a new replica, and all of the group's current hosts are voters, leave the replicas
             // where they are. One of those hosts may lack the group type only temporarily, during an upgrade.
-            List<Long> next = target.isEmpty() && state.hosts().containsAll(row.hosts())
-                    ? row.hosts(false)
-                    : filledUp(target.map(host -> with(hosts, host)).orElse(hosts), row, replicas);
-            add(row, next, replicas, target.orElse(0L));
+            List<Long> next = target.isEmpty() && state.hosts().containsAll(group.hosts())
+                    ? group.hosts(false)
+                    : filledUp(target.map(host -> with(hosts, host)).orElse(hosts), group, replicas);
+            add(group, next, replicas, target.orElse(0L));
         } else if (hosts.size() > replicas) {
-            add(row, withoutSurplus(row, hosts, replicas), replicas, 0);
-        } else if (!add(row, hosts, replicas, 0) && hasLeader && row.hosts(true).isEmpty() && allRun(hosts, row)) {
-            movable.computeIfAbsent(type, absent -> new ArrayList<>()).add(row);
+            add(group, withoutSurplus(group, hosts, replicas), replicas, 0);
+        } else if (!add(group, hosts, replicas, 0)
+                && hasLeader
+                && group.hosts(true).isEmpty()
+                && allRun(hosts, group)) {
+            movable.computeIfAbsent(type, absent -> new ArrayList<>()).add(group);
         }
     }
 
-    private String whyNoLeader(GroupMetadata row) {
-        List<Long> lacking = row.hosts().stream()
-                .filter(host -> survey.lacks(host, row.traits().type()))
+    private String whyNoLeader(GroupMetadata group) {
+        List<Long> lacking = group.hosts().stream()
+                .filter(host -> hostInfo.lacks(host, group.traits().type()))
                 .toList();
         return "it has no leader, which a move needs. "
                 + (lacking.isEmpty() ? "" : "Start the hosts " + lacking + " with its type. ")
                 + "If its majority is lost, see `cluster recover-group`";
     }
 
-    private boolean allRun(List<Long> hosts, GroupMetadata row) {
-        return hosts.stream().allMatch(host -> survey.runs(host, row));
+    private boolean allRun(List<Long> hosts, GroupMetadata group) {
+        return hosts.stream().allMatch(host -> hostInfo.runs(host, group));
     }
 
     /**
      * Chooses the hosts that keep their replicas when a group has more than {@code replicas} of them. Only hosts whose
      * replica is running are chosen. If there are too few of those, returns all of the given hosts.
      */
-    private List<Long> withoutSurplus(GroupMetadata row, List<Long> hosts, int replicas) {
-        List<Long> kept = hosts.stream().filter(host -> survey.runs(host, row)).toList();
+    private List<Long> withoutSurplus(GroupMetadata group, List<Long> hosts, int replicas) {
+        List<Long> kept =
+                hosts.stream().filter(host -> hostInfo.runs(host, group)).toList();
         while (kept.size() > replicas) {
             List<Long> current = kept;
             kept = without(
@@ -467,7 +474,7 @@ public final class PlacementPlanner {
                             .min(Comparator.<Long>comparingInt(
                                             host -> loads.zoneExcess(without(current, host), replicas))
                                     .thenComparing(
-                                            loads.emptiestFirst(row.traits().type())
+                                            loads.emptiestFirst(group.traits().type())
                                                     .reversed()))
                             .orElseThrow());
         }
@@ -478,11 +485,11 @@ public final class PlacementPlanner {
         return takers(type).stream().filter(host -> !hosts.contains(host)).min(bestFirst(hosts, type, replicas));
     }
 
-    private Optional<Long> bestTarget(GroupMetadata row, List<Long> hosts, int replicas, Predicate<Long> takes) {
+    private Optional<Long> bestTarget(GroupMetadata group, List<Long> hosts, int replicas, Predicate<Long> takes) {
         return state.hosts().stream()
                 .filter(host -> !hosts.contains(host))
-                .sorted(Comparator.<Long>comparingInt(host -> failures.rank(row, host))
-                        .thenComparing(bestFirst(hosts, row.traits().type(), replicas)))
+                .sorted(Comparator.<Long>comparingInt(host -> failures.rank(group, host))
+                        .thenComparing(bestFirst(hosts, group.traits().type(), replicas)))
                 .filter(takes)
                 .findFirst();
     }
@@ -494,59 +501,60 @@ public final class PlacementPlanner {
 
     // ---- spreading replicas evenly
 
-    private static int replicasOf(GroupMetadata row) {
-        return Objects.requireNonNull(row.assignment()).replicas();
+    private static int replicasOf(GroupMetadata group) {
+        return Objects.requireNonNull(group.assignment()).replicas();
     }
 
     /**
      * Returns the change in a group's {@link HostLoadRanking#zoneExcess} if its replica moved from one host to another.
      * A negative result means that the move would spread the replicas better over the zones.
      */
-    private int zoneCost(GroupMetadata row, long from, long to) {
-        List<Long> hosts = row.hosts(false);
-        return loads.zoneExcess(with(without(hosts, from), to), replicasOf(row))
-                - loads.zoneExcess(hosts, replicasOf(row));
+    private int zoneCost(GroupMetadata group, long from, long to) {
+        List<Long> hosts = group.hosts(false);
+        return loads.zoneExcess(with(without(hosts, from), to), replicasOf(group))
+                - loads.zoneExcess(hosts, replicasOf(group));
     }
 
-    private void spreadOverZones(String type, List<GroupMetadata> rows) {
-        rows.removeIf(row -> loads.zoneExcess(row.hosts(false), replicasOf(row)) > 0 && moveToOtherZone(row, type));
+    private void spreadOverZones(String type, List<GroupMetadata> groups) {
+        groups.removeIf(
+                group -> loads.zoneExcess(group.hosts(false), replicasOf(group)) > 0 && moveToOtherZone(group, type));
     }
 
-    private boolean moveToOtherZone(GroupMetadata row, String type) {
+    private boolean moveToOtherZone(GroupMetadata group, String type) {
         for (long to : takers(type).stream().sorted(loads.emptiestFirst(type)).toList()) {
-            Optional<Long> from = row.hosts(false).stream()
-                    .filter(host -> row.replicaOn(to) == null && zoneCost(row, host, to) < 0)
+            Optional<Long> from = group.hosts(false).stream()
+                    .filter(host -> group.replicaOn(to) == null && zoneCost(group, host, to) < 0)
                     .max(loads.emptiestFirst(type));
-            if (from.isPresent() && mayMove(row, to)) {
-                addMove(row, from.get(), to, "too many of its replicas are in zone " + survey.zoneOf(from.get()));
+            if (from.isPresent() && mayMove(group, to)) {
+                addMove(group, from.get(), to, "too many of its replicas are in zone " + hostInfo.zoneOf(from.get()));
                 return true;
             }
         }
         return false;
     }
 
-    private void evenOut(String type, List<GroupMetadata> rows) {
+    private void evenOut(String type, List<GroupMetadata> groups) {
         for (boolean moved = true; moved; ) {
-            moved = moveFromFullestToEmptiest(type, rows);
+            moved = moveFromFullestToEmptiest(type, groups);
         }
     }
 
-    private boolean moveFromFullestToEmptiest(String type, List<GroupMetadata> rows) {
+    private boolean moveFromFullestToEmptiest(String type, List<GroupMetadata> groups) {
         List<Long> sources = state.hosts().stream()
                 .sorted(loads.emptiestFirst(type).reversed())
                 .toList();
         for (long to : takers(type).stream().sorted(loads.emptiestFirst(type)).toList()) {
             for (long from : sources) {
                 Optional<GroupMetadata> chosen = loads.evensOut(type, from, to)
-                        ? rows.stream()
-                                .filter(row -> row.replicaOn(from) != null
-                                        && row.replicaOn(to) == null
-                                        && mayMove(row, to)
-                                        && zoneCost(row, from, to) <= 0)
+                        ? groups.stream()
+                                .filter(group -> group.replicaOn(from) != null
+                                        && group.replicaOn(to) == null
+                                        && mayMove(group, to)
+                                        && zoneCost(group, from, to) <= 0)
                                 .findFirst()
                         : Optional.empty();
                 if (chosen.isPresent()) {
-                    rows.remove(chosen.get());
+                    groups.remove(chosen.get());
                     addMove(chosen.get(), from, to, "the hosts' shares are uneven");
                     return true;
                 }
@@ -555,23 +563,24 @@ public final class PlacementPlanner {
         return false;
     }
 
-    private boolean mayMove(GroupMetadata row, long to) {
-        return failures.barring(row, to) == null && rooms().fits(row, to);
+    private boolean mayMove(GroupMetadata group, long to) {
+        return failures.barring(group, to) == null && rooms().fits(group, to);
     }
 
     /**
      * Adds a note to the plan for each group that is blocked by a recently failed move. Such a group should move a
      * replica to a certain host, but must wait because its last move to that host failed.
      */
-    private void noteBarredMoves(String type, List<GroupMetadata> rows) {
+    private void noteBarredMoves(String type, List<GroupMetadata> groups) {
         for (long to : takers(type)) {
-            for (GroupMetadata row : rows) {
-                FailedReplicaMove failure = failures.barring(row, to);
+            for (GroupMetadata group : groups) {
+                FailedReplicaMove failure = failures.barring(group, to);
                 if (failure != null
-                        && row.replicaOn(to) == null
-                        && row.hosts().stream()
-                                .anyMatch(from -> zoneCost(row, from, to) < (loads.evensOut(type, from, to) ? 1 : 0))) {
-                    obstacles.add("\"" + row.name() + "\" waits, since " + failure.describe());
+                        && group.replicaOn(to) == null
+                        && group.hosts().stream()
+                                .anyMatch(
+                                        from -> zoneCost(group, from, to) < (loads.evensOut(type, from, to) ? 1 : 0))) {
+                    obstacles.add("\"" + group.name() + "\" waits, since " + failure.describe());
                     break;
                 }
             }
@@ -579,22 +588,22 @@ public final class PlacementPlanner {
     }
 
     private void spreadLeaders() {
-        if (survey.agreedLeaderZone(state.hosts()).isEmpty()) {
+        if (hostInfo.agreedLeaderZone(state.hosts()).isEmpty()) {
             return;
         }
-        List<GroupMetadata> rows =
+        List<GroupMetadata> groups =
                 movable.values().stream().flatMap(List::stream).toList();
-        for (GroupMetadata row : rows) {
-            long current = row.leaderHost();
-            long best = loads.bestLeader(row.hosts(false));
+        for (GroupMetadata group : groups) {
+            long current = group.leaderHost();
+            long best = loads.bestLeader(group.hosts(false));
             if (loads.isOutsideLeaderZone(current) != loads.isOutsideLeaderZone(best)
                     || loads.leaders(current) - loads.leaders(best) >= 2) {
-                add(row, row.hosts(false), replicasOf(row), 0, best);
+                add(group, group.hosts(false), replicasOf(group), 0, best);
             }
         }
         for (long host : state.hosts()) {
             if (steps.isEmpty()) {
-                passLeadershipAlong(host, rows);
+                passLeadershipAlong(host, groups);
             }
         }
     }
@@ -603,23 +612,23 @@ public final class PlacementPlanner {
      * Looks for a chain of leadership transfers from the host {@code first} to a host that leads at least two fewer
      * groups. A chain is needed to balance two hosts that have no group in common.
      */
-    private void passLeadershipAlong(long first, List<GroupMetadata> rows) {
+    private void passLeadershipAlong(long first, List<GroupMetadata> groups) {
         Map<Long, GroupMetadata> reachedBy = new HashMap<>();
         Deque<Long> open = new ArrayDeque<>(List.of(first));
         for (Long host = open.poll(); host != null; host = open.poll()) {
             if (loads.leaders(first) - loads.leaders(host) >= 2) {
                 long next = host;
-                for (GroupMetadata row = reachedBy.get(next); row != null; row = reachedBy.get(next)) {
-                    add(row, row.hosts(false), replicasOf(row), 0, next);
-                    next = row.leaderHost();
+                for (GroupMetadata group = reachedBy.get(next); group != null; group = reachedBy.get(next)) {
+                    add(group, group.hosts(false), replicasOf(group), 0, next);
+                    next = group.leaderHost();
                 }
                 return;
             }
-            for (GroupMetadata row : rows) {
-                for (long other : row.leaderHost() == host ? row.hosts(false) : List.<Long>of()) {
+            for (GroupMetadata group : groups) {
+                for (long other : group.leaderHost() == host ? group.hosts(false) : List.<Long>of()) {
                     if (other != first
                             && loads.isOutsideLeaderZone(other) == loads.isOutsideLeaderZone(first)
-                            && reachedBy.putIfAbsent(other, row) == null) {
+                            && reachedBy.putIfAbsent(other, group) == null) {
                         open.add(other);
                     }
                 }
@@ -629,43 +638,43 @@ public final class PlacementPlanner {
 
     // ---- steps
 
-    private void addMove(GroupMetadata row, long from, long to, String reason) {
-        reasons.put(row.name(), reason);
-        add(row, with(without(row.hosts(false), from), to), replicasOf(row), to);
+    private void addMove(GroupMetadata group, long from, long to, String reason) {
+        reasons.put(group.name(), reason);
+        add(group, with(without(group.hosts(false), from), to), replicasOf(group), to);
     }
 
     /**
      * Adds a step to the plan that assigns a group to the given hosts. Does nothing if the list of hosts is empty, or
      * if the step would not change the group's placement. Returns whether a step was added.
      */
-    private boolean add(GroupMetadata row, List<Long> hosts, int replicas, long target) {
-        long leader = row.leaderHost();
+    private boolean add(GroupMetadata group, List<Long> hosts, int replicas, long target) {
+        long leader = group.leaderHost();
         return !hosts.isEmpty()
-                && add(row, hosts, replicas, target, hosts.contains(leader) ? leader : loads.bestLeader(hosts));
+                && add(group, hosts, replicas, target, hosts.contains(leader) ? leader : loads.bestLeader(hosts));
     }
 
-    private boolean add(GroupMetadata row, List<Long> hosts, int replicas, long target, long leader) {
+    private boolean add(GroupMetadata group, List<Long> hosts, int replicas, long target, long leader) {
         // Count the group's replicas on non-voting hosts. Until those hosts leave the cluster, these replicas count
         // toward the number of voters that the group must keep (minVoters). Skip a replica if its host is unreachable
         // and a replacement has already been chosen.
-        long waiting = row.replicas().stream()
+        long waiting = group.replicas().stream()
                 .map(ReplicaMetadata::host)
-                .filter(host -> survey.members().contains(host)
+                .filter(host -> hostInfo.members().contains(host)
                         && !state.hosts().contains(host)
-                        && (target == 0 || survey.answers(host)))
+                        && (target == 0 || hostInfo.answers(host)))
                 .count();
         int minVoters = (int) Math.min(replicas, state.hosts().size() + waiting);
         DesiredGroupHosts next =
                 new DesiredGroupHosts(hosts, new ReplicaAssignment(replicas, minVoters, leader, target));
-        if (next.hosts().equals(row.hosts(false)) && next.assignment().equals(row.assignment())) {
+        if (next.hosts().equals(group.hosts(false)) && next.assignment().equals(group.assignment())) {
             return false;
         }
-        loads.add(row.traits().type(), row.hosts(false), row.leaderHost(), -1);
-        loads.add(row.traits().type(), hosts, leader, 1);
-        if (target != 0 && target != row.target()) {
-            rooms().reserve(row, target);
+        loads.add(group.traits().type(), group.hosts(false), group.leaderHost(), -1);
+        loads.add(group.traits().type(), hosts, leader, 1);
+        if (target != 0 && target != group.target()) {
+            rooms().reserve(group, target);
         }
-        return steps.add(new Rearrange.Step(row, next));
+        return steps.add(new Rearrange.Step(group, next));
     }
 
     /**
@@ -675,8 +684,8 @@ public final class PlacementPlanner {
     private Map<Long, Integer> movesTo() {
         Map<Long, Integer> counts = new HashMap<>();
         state.groups().values().stream()
-                .filter(row -> row.target() != 0 && survey.leaderOf(row) != 0)
-                .forEach(row -> counts.merge(row.target(), share(row, row.target()), Integer::sum));
+                .filter(group -> group.target() != 0 && hostInfo.leaderOf(group) != 0)
+                .forEach(group -> counts.merge(group.target(), share(group, group.target()), Integer::sum));
         return counts;
     }
 
@@ -684,8 +693,8 @@ public final class PlacementPlanner {
      * Returns how much a move counts toward the target host's limit on concurrent moves. A retry of a failed move uses
      * up the whole limit and so runs alone, because a concurrent move may have caused the failure.
      */
-    private int share(GroupMetadata row, long target) {
-        return failures.rank(row, target) > 0 ? MOVES_PER_HOST : 1;
+    private int share(GroupMetadata group, long target) {
+        return failures.rank(group, target) > 0 ? MOVES_PER_HOST : 1;
     }
 
     /**
@@ -701,19 +710,19 @@ public final class PlacementPlanner {
                                         != step.expected().target()
                                 && missesCopy(step.expected()))
                 || state.groups().values().stream()
-                        .anyMatch(row -> row.target() != 0 && survey.leaderOf(row) != 0 && missesCopy(row));
+                        .anyMatch(group -> group.target() != 0 && hostInfo.leaderOf(group) != 0 && missesCopy(group));
         Map<Long, Integer> moves = movesTo();
         List<Rearrange.Step> due = new ArrayList<>();
         List<Rearrange.Step> later = new ArrayList<>();
         for (int i = 0; i < steps.size(); i++) {
             Rearrange.Step step = steps.get(i);
-            GroupMetadata row = step.expected();
+            GroupMetadata group = step.expected();
             long target = step.layout().assignment().target();
             boolean waits = (copying && i >= needed)
-                    || (state.paused() && !missesCopy(row) && !failed.contains(row.id()))
+                    || (state.paused() && !missesCopy(group) && !failed.contains(group.id()))
                     || (target != 0
-                            && target != row.target()
-                            && moves.merge(target, share(row, target), Integer::sum) > MOVES_PER_HOST);
+                            && target != group.target()
+                            && moves.merge(target, share(group, target), Integer::sum) > MOVES_PER_HOST);
             (waits ? later : due).add(step);
         }
         return new PlacementPlan(due, later, obstacles, reasons, lacksHeap);

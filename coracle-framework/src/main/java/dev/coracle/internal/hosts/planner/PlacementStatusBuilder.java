@@ -35,8 +35,9 @@ public record PlacementStatusBuilder(GroupCatalogueState state, HostZonesAndCapa
                 survey.members().stream().map(id -> host(id, failures)).toList(),
                 state.groups().values().stream().map(this::group).toList(),
                 state.groups().values().stream()
-                        .filter(row -> row.target() != 0 || !row.hosts(true).isEmpty())
-                        .map(row -> new PlacementStatus.Move(row.name(), row.hosts(true), row.target()))
+                        .filter(group ->
+                                group.target() != 0 || !group.hosts(true).isEmpty())
+                        .map(group -> new PlacementStatus.Move(group.name(), group.hosts(true), group.target()))
                         .toList(),
                 planned(),
                 Stream.concat(doubts.stream(), obstacles().stream()).toList(),
@@ -50,32 +51,32 @@ public record PlacementStatusBuilder(GroupCatalogueState state, HostZonesAndCapa
         rooms.values().removeIf(HostResourceReport.UNKNOWN.room()::equals);
         Map<String, PlacementDetails.Size> sizes = new HashMap<>();
         Map<String, PlacementDetails.Progress> progress = new HashMap<>();
-        for (GroupMetadata row : state.groups().values()) {
-            survey.reportedSize(row).ifPresent(size -> sizes.put(row.name(), size));
-            if (row.target() != 0) {
+        for (GroupMetadata group : state.groups().values()) {
+            survey.reportedSize(group).ifPresent(size -> sizes.put(group.name(), size));
+            if (group.target() != 0) {
                 progress.put(
-                        row.name(),
+                        group.name(),
                         new SerializablePlacementDetails.MoveProgress(
-                                receivedBytes(row), ageOfMove.apply(row), lastFailure(row, failures.of(row))));
+                                receivedBytes(group), ageOfMove.apply(group), lastFailure(group, failures.of(group))));
             }
         }
         ZoneFailureRiskAnalyzer zones = new ZoneFailureRiskAnalyzer(state, survey);
         return new SerializablePlacementDetails(rooms, sizes, progress, zones.atRisk(), zones.warnings());
     }
 
-    private long receivedBytes(GroupMetadata row) {
-        HostResourceReport.Arrival arrival = survey.arrivalOf(row);
+    private long receivedBytes(GroupMetadata group) {
+        HostResourceReport.Arrival arrival = survey.arrivalOf(group);
         if (arrival == null) {
-            return survey.figuresOf(row.target()).sizes().containsKey(row.id())
-                    ? survey.sizeOf(row).bytes()
+            return survey.figuresOf(group.target()).sizes().containsKey(group.id())
+                    ? survey.sizeOf(group).bytes()
                     : 0;
         }
         return arrival.bytes();
     }
 
-    private String lastFailure(GroupMetadata row, List<FailedReplicaMove> earlier) {
-        String trouble = survey.troubleOfMove(row);
-        HostResourceReport.Arrival arrival = survey.arrivalOf(row);
+    private String lastFailure(GroupMetadata group, List<FailedReplicaMove> earlier) {
+        String trouble = survey.troubleOfMove(group);
+        HostResourceReport.Arrival arrival = survey.arrivalOf(group);
         if (trouble != null) {
             return trouble;
         } else if (arrival != null && !arrival.failure().isEmpty()) {
@@ -87,8 +88,8 @@ public record PlacementStatusBuilder(GroupCatalogueState state, HostZonesAndCapa
                 .orElse("");
     }
 
-    private boolean waitsForPause(GroupMetadata row) {
-        return state.paused() && !survey.missesCopy(row, state.hosts());
+    private boolean waitsForPause(GroupMetadata group) {
+        return state.paused() && !survey.missesCopy(group, state.hosts());
     }
 
     /** Returns the reasons why groups are not placed as they should be, one sentence each. */
@@ -100,16 +101,16 @@ public record PlacementStatusBuilder(GroupCatalogueState state, HostZonesAndCapa
         if (waiting > 0) {
             obstacles.add("moves are paused, and " + waiting + " groups wait for that to end");
         }
-        for (GroupMetadata row : state.groups().values()) {
-            String trouble = survey.troubleOfMove(row);
-            if (row.assignment() != null && row.hosts().stream().noneMatch(survey::answers)) {
-                obstacles.add("no host of \"" + row.name() + "\" answers; they are " + row.hosts()
-                        + (row.hosts().stream().anyMatch(survey.members()::contains)
+        for (GroupMetadata group : state.groups().values()) {
+            String trouble = survey.troubleOfMove(group);
+            if (group.assignment() != null && group.hosts().stream().noneMatch(survey::answers)) {
+                obstacles.add("no host of \"" + group.name() + "\" answers; they are " + group.hosts()
+                        + (group.hosts().stream().anyMatch(survey.members()::contains)
                                 ? ". Start them"
                                 : ", and were removed. Only a backup has its state"));
             } else if (trouble != null) {
-                obstacles.add("the move of \"" + row.name() + "\" is undone "
-                        + (waitsForPause(row) ? "after the pause unless this ends: " : "unless this ends soon: ")
+                obstacles.add("the move of \"" + group.name() + "\" is undone "
+                        + (waitsForPause(group) ? "after the pause unless this ends: " : "unless this ends soon: ")
                         + trouble);
             }
         }
@@ -152,10 +153,10 @@ public record PlacementStatusBuilder(GroupCatalogueState state, HostZonesAndCapa
                 problem);
     }
 
-    private PlacementStatus.Group group(GroupMetadata row) {
-        ReplicaAssignment assignment = row.assignment();
+    private PlacementStatus.Group group(GroupMetadata group) {
+        ReplicaAssignment assignment = group.assignment();
         return new PlacementStatus.Group(
-                row.name(), assignment == null ? 0 : assignment.replicas(), row.hosts(), survey.leaderOf(row));
+                group.name(), assignment == null ? 0 : assignment.replicas(), group.hosts(), survey.leaderOf(group));
     }
 
     /** Returns the planned replica moves. Steps of the plan that leave a group on the same hosts are omitted. */

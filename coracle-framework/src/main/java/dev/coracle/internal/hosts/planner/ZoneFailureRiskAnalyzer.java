@@ -30,16 +30,18 @@ record ZoneFailureRiskAnalyzer(GroupCatalogueState state, HostZonesAndCapacities
             return risks;
         }
         neededByHosts().forEach(zone -> risks.put(zone, new ArrayList<>()));
-        for (GroupMetadata row : state.groups().values()) {
-            ReplicaAssignment assignment = row.assignment();
+        for (GroupMetadata group : state.groups().values()) {
+            ReplicaAssignment assignment = group.assignment();
             int wanted = assignment == null ? state.hosts().size() : assignment.replicas();
-            List<Long> voters = row.target() == 0 && row.staying().size() >= wanted
-                    ? row.hosts(false)
-                    : row.hosts().stream().filter(host -> host != row.target()).toList();
+            List<Long> voters = group.target() == 0 && group.staying().size() >= wanted
+                    ? group.hosts(false)
+                    : group.hosts().stream()
+                            .filter(host -> host != group.target())
+                            .toList();
             if (wanted >= MIN_VOTERS) {
                 neededBy(voters)
                         .forEach(zone -> risks.computeIfAbsent(zone, absent -> new ArrayList<>())
-                                .add(row.name()));
+                                .add(group.name()));
             }
         }
         return risks;

@@ -3,7 +3,7 @@ package dev.coracle.internal.hosts.replicas;
 import dev.coracle.SessionId;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.ClientSessionTable;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.node.RaftNode;
@@ -25,7 +25,7 @@ final class ClientSessionEvictor {
 
     private final DeferredRaftNodeReference node;
     private final ByteBudget.Share share;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
 
     /** The sessions that the leader has proposed to close, while those proposals are pending. */
     private final Set<SessionId> closing = ConcurrentHashMap.newKeySet();
@@ -36,7 +36,7 @@ final class ClientSessionEvictor {
      */
     private long heldBytes;
 
-    ClientSessionEvictor(DeferredRaftNodeReference node, ByteBudget.Share share, MemberClockAndTimeouts timing) {
+    ClientSessionEvictor(DeferredRaftNodeReference node, ByteBudget.Share share, MemberTiming timing) {
         this.node = node;
         this.share = share;
         this.timing = timing;

@@ -15,7 +15,7 @@ public interface GroupTypeRegistry {
      * null if the group's type is not configured either. Called on the root group's worker thread.
      */
     @Nullable
-    ReplicaStartSettings planFor(GroupMetadata row);
+    ReplicaStartSettings planFor(GroupMetadata group);
 
     /**
      * Returns the unchangeable properties of the named group type, or null if the type is not configured on this host.

@@ -14,7 +14,7 @@ import dev.coracle.internal.hosts.root.ReplacementHostReadinessGate;
 import dev.coracle.internal.hosts.root.ReplicaPlacementCoordinator;
 import dev.coracle.internal.hosts.root.ReplicaReportCollector;
 import dev.coracle.internal.local.GroupAddressBook;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.status.HostedGroupsStatus;
 import dev.coracle.internal.status.MemberStatusProvider;
 import dev.coracle.internal.status.ReplicaReport;
@@ -51,12 +51,12 @@ public final class HostHealth implements HostedGroupsStatus {
 
     private final long host;
     private final Supplier<GroupCatalogueState> catalogue;
-    private final ReplacementHostReadinessGate copies;
+    private final ReplacementHostReadinessGate readinessGate;
     private final ReplicaPlacementCoordinator placement;
     private final LocalReplicaRegistry replicas;
     private final ReplicaStatusCollector reports;
-    private final ReplicaReportCollector survey;
-    private final MemberClockAndTimeouts timing;
+    private final ReplicaReportCollector reportCollector;
+    private final MemberTiming timing;
     private final HostStartupReadiness readiness;
     private volatile ReplicaStatusSummary latest;
     private volatile long startNanos;
@@ -75,20 +75,20 @@ public final class HostHealth implements HostedGroupsStatus {
     public HostHealth(
             long host,
             Supplier<GroupCatalogueState> catalogue,
-            ReplacementHostReadinessGate copies,
+            ReplacementHostReadinessGate readinessGate,
             ReplicaPlacementCoordinator placement,
             LocalReplicaRegistry replicas,
             ReplicaStatusCollector reports,
-            ReplicaReportCollector survey,
-            MemberClockAndTimeouts timing,
+            ReplicaReportCollector reportCollector,
+            MemberTiming timing,
             long patienceNanos) {
         this.host = host;
         this.catalogue = catalogue;
-        this.copies = copies;
+        this.readinessGate = readinessGate;
         this.placement = placement;
         this.replicas = replicas;
         this.reports = reports;
-        this.survey = survey;
+        this.reportCollector = reportCollector;
         this.timing = timing;
         readiness = new HostStartupReadiness(host, patienceNanos, this::otherReplicas);
         latest = new ReplicaStatusSummary(host, List.of(), 0);
@@ -116,7 +116,7 @@ public final class HostHealth implements HostedGroupsStatus {
                     .flatMap(this::otherHostsOf)
                     .distinct()
                     .toList();
-            var unused = survey.ask(others, GroupAddressBook.TIMEOUT).thenAccept(answers -> {
+            var unused = reportCollector.ask(others, GroupAddressBook.TIMEOUT).thenAccept(answers -> {
                 otherHosts = answers;
                 worker.execute(ask);
             });
@@ -125,17 +125,17 @@ public final class HostHealth implements HostedGroupsStatus {
         }
     }
 
-    private Stream<Long> otherHostsOf(GroupMetadata row) {
-        return row.hosts().stream().filter(other -> other != host);
+    private Stream<Long> otherHostsOf(GroupMetadata group) {
+        return group.hosts().stream().filter(other -> other != host);
     }
 
     private List<Optional<GroupStatus>> otherReplicas(String group) {
-        GroupMetadata row = catalogue.get().group(group);
-        if (row == null) {
+        GroupMetadata metadata = catalogue.get().group(group);
+        if (metadata == null) {
             return List.of();
         }
-        Map<Long, ReplicaReport> found = otherHosts.of(row);
-        return otherHostsOf(row)
+        Map<Long, ReplicaReport> found = otherHosts.of(metadata);
+        return otherHostsOf(metadata)
                 .map(other -> Optional.ofNullable(found.get(other)).map(ReplicaReport::status))
                 .toList();
     }
@@ -145,7 +145,7 @@ public final class HostHealth implements HostedGroupsStatus {
         // If this host replaces another, it may still be waiting for that host's replicas. Check this before reading
         // the catalogue. If the wait is over, the catalogue is then sure to list the replicas that this host has taken
         // over.
-        String missing = copies.unreadyReason();
+        String missing = readinessGate.unreadyReason();
         GroupCatalogueState state = catalogue.get();
         long nowNanos = timing.nanoTime();
         List<ReplicaLifecycleManager> own = replicas.own();
@@ -183,9 +183,9 @@ public final class HostHealth implements HostedGroupsStatus {
         }
         // Report the host as not ready if the running application version is incompatible with a replica's log. This
         // halts a rolling deployment of that version at this host.
-        for (ReplicaLifecycleManager slot : replicas.slots()) {
-            if (slot.contradictsLog()) {
-                return "its application contradicts the log of \"" + slot.name() + "\"; start the previous one";
+        for (ReplicaLifecycleManager lifecycle : replicas.slots()) {
+            if (lifecycle.contradictsLog()) {
+                return "its application contradicts the log of \"" + lifecycle.name() + "\"; start the previous one";
             }
         }
         String schemaProblem = replicas.schemaProblem();
@@ -194,7 +194,8 @@ public final class HostHealth implements HostedGroupsStatus {
         }
         Set<String> sampled =
                 samples.stream().map(sample -> sample.status().name()).collect(Collectors.toSet());
-        if (state.groups().values().stream().anyMatch(row -> row.concerns(host) && !sampled.contains(row.name()))) {
+        if (state.groups().values().stream()
+                .anyMatch(group -> group.concerns(host) && !sampled.contains(group.name()))) {
             return "it is starting its replicas";
         }
         return readiness.update(
@@ -207,19 +208,19 @@ public final class HostHealth implements HostedGroupsStatus {
     }
 
     private boolean isAwaited(GroupStatus group, GroupCatalogueState state) {
-        GroupMetadata row = state.group(group.name());
-        if (row == null) {
+        GroupMetadata metadata = state.group(group.name());
+        if (metadata == null) {
             return state.hosts().contains(host) && !placement.declarers().othersLack(group.type());
         }
-        ReplicaMetadata replica = row.replicaOn(host);
-        ReplicaLifecycleManager slot = replicas.slot(group.name());
-        if (replica == null || slot == null || slot.isIdleByChoice()) {
+        ReplicaMetadata replica = metadata.replicaOn(host);
+        ReplicaLifecycleManager lifecycle = replicas.slot(group.name());
+        if (replica == null || lifecycle == null || lifecycle.isIdleByChoice()) {
             return false;
         }
         // Wait for every replica that votes, even one that is being moved, because its group's quorum depends on it.
         boolean votes = group.voters().contains(host);
         boolean knowsVoters = group.leader() != 0 && group.unreadyReason().isEmpty();
-        return votes || (replica.leaving() ? !knowsVoters : row.target() != host);
+        return votes || (replica.leaving() ? !knowsVoters : metadata.target() != host);
     }
 
     private static RaftStatus with(RaftStatus root, List<String> warnings, String unreadyReason, boolean servesAlone) {

@@ -13,7 +13,7 @@ import dev.coracle.internal.checkpoint.DiskStateMachineLifecycle;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.GroupTypeSchemaFiles;
 import dev.coracle.internal.directory.VerifiedLogRangeFile;
-import dev.coracle.internal.local.MemberLogAndSnapshotStores;
+import dev.coracle.internal.local.MemberStores;
 import dev.coracle.internal.state.SkippedEntryMarkerFiles;
 import dev.coracle.node.Disk;
 import dev.coracle.node.LogStore;
@@ -84,7 +84,7 @@ public final class HostWideReplicaStorage {
      * Opens a replica's log and snapshot stores. If a group that lost its majority is being recovered from this
      * replica, first prepares the log for that recovery.
      */
-    MemberLogAndSnapshotStores open(
+    MemberStores open(
             ReplicaMetadata replica,
             @Nullable RestoreSourceReplica seed,
             StateMachine<?, ?> applied,
@@ -92,16 +92,16 @@ public final class HostWideReplicaStorage {
             DiskStateMachineLifecycle.MemberServices member)
             throws StorageException {
         long key = replica.key();
-        MemberLogAndSnapshotStores.LogOpener log = () -> {
+        MemberStores.LogOpener log = () -> {
             if (seed != null && seed.term() > 0 && storage.lastTerm(key) <= seed.term()) {
                 recover(replica, seed);
             }
             return storage.openLog(key);
         };
         return applied instanceof DiskStateMachine<?, ?> onDisk
-                ? MemberLogAndSnapshotStores.ofCheckpoints(
+                ? MemberStores.ofCheckpoints(
                         onDisk, disk, storage.directoryOf(key), storage.snapshotFiles(key), log, member)
-                : MemberLogAndSnapshotStores.ofStreams(storage.snapshots(key), machine, log);
+                : MemberStores.ofStreams(storage.snapshots(key), machine, log);
     }
 
     /**

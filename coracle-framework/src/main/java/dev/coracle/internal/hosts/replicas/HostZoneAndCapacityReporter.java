@@ -52,17 +52,17 @@ public record HostZoneAndCapacityReporter(
         Set<Long> restoring = new HashSet<>();
         Set<Long> leading = new HashSet<>();
         Set<Long> stopped = new HashSet<>();
-        for (ReplicaLifecycleManager slot : own) {
-            GroupMetadata row = slot.row();
-            if (row != null && slot.leads()) {
-                leading.add(row.id());
-            } else if (row != null && slot.status().whyStopped() != null) {
-                stopped.add(row.id());
+        for (ReplicaLifecycleManager lifecycle : own) {
+            GroupMetadata group = lifecycle.row();
+            if (group != null && lifecycle.leads()) {
+                leading.add(group.id());
+            } else if (group != null && lifecycle.status().whyStopped() != null) {
+                stopped.add(group.id());
             }
-            if (row != null && row.target() == id && !votes(slot)) {
-                arrivals.put(row.id(), arrival(slot));
-            } else if (row != null && slot.status().isRestoring()) {
-                restoring.add(row.id());
+            if (group != null && group.target() == id && !votes(lifecycle)) {
+                arrivals.put(group.id(), arrival(lifecycle));
+            } else if (group != null && lifecycle.status().isRestoring()) {
+                restoring.add(group.id());
             }
         }
         Map<Long, GroupSize> sizes = sizes(own);
@@ -94,17 +94,17 @@ public record HostZoneAndCapacityReporter(
     public void refineSizes(long deadlineNanos) {
         record Candidate(RaftMemberComponents<?, ?, ?> engine, long logBytes) {}
         List<Candidate> candidates = new ArrayList<>();
-        for (ReplicaLifecycleManager slot : slots.get()) {
-            GroupMetadata row = slot.row();
-            RaftMemberComponents<?, ?, ?> engine = slot.running();
-            if (row != null
-                    && row.assignment() != null
+        for (ReplicaLifecycleManager lifecycle : slots.get()) {
+            GroupMetadata group = lifecycle.row();
+            RaftMemberComponents<?, ?, ?> engine = lifecycle.running();
+            if (group != null
+                    && group.assignment() != null
                     && engine != null
-                    && votes(slot)
+                    && votes(lifecycle)
                     && !engine.settings().isOnDisk()) {
-                ReplicaSizeTracker footprint = engine.replica().footprint();
-                if (footprint.logBytes() > Math.max(MIN_LOG_BYTES, footprint.snapshotBytes() / 4)) {
-                    candidates.add(new Candidate(engine, footprint.logBytes()));
+                ReplicaSizeTracker sizeTracker = engine.replica().footprint();
+                if (sizeTracker.logBytes() > Math.max(MIN_LOG_BYTES, sizeTracker.snapshotBytes() / 4)) {
+                    candidates.add(new Candidate(engine, sizeTracker.logBytes()));
                 }
             }
         }
@@ -122,16 +122,16 @@ public record HostZoneAndCapacityReporter(
         }
     }
 
-    private static boolean votes(ReplicaLifecycleManager slot) {
-        RaftMemberComponents<?, ?, ?> engine = slot.running();
-        return engine != null && slot.lastVoters().contains(engine.node().id());
+    private static boolean votes(ReplicaLifecycleManager lifecycle) {
+        RaftMemberComponents<?, ?, ?> engine = lifecycle.running();
+        return engine != null && lifecycle.lastVoters().contains(engine.node().id());
     }
 
-    private static HostResourceReport.Arrival arrival(ReplicaLifecycleManager slot) {
-        RaftMemberComponents<?, ?, ?> engine = slot.running();
-        NodeView view = slot.lastView();
+    private static HostResourceReport.Arrival arrival(ReplicaLifecycleManager lifecycle) {
+        RaftMemberComponents<?, ?, ?> engine = lifecycle.running();
+        NodeView view = lifecycle.lastView();
         if (engine == null || view == null) {
-            ReplicaLifecycleReport status = slot.status();
+            ReplicaLifecycleReport status = lifecycle.status();
             return new HostResourceReport.Arrival(
                     0, 0, Objects.requireNonNullElse(status.whyStopped(), ""), status.isGivenUp());
         }
@@ -153,13 +153,16 @@ public record HostZoneAndCapacityReporter(
     private Map<Long, GroupSize> sizes(List<ReplicaLifecycleManager> own) {
         record Stored(long group, boolean onHeap, long snapshotBytes, long logBytes) {}
         List<Stored> all = new ArrayList<>();
-        for (ReplicaLifecycleManager slot : own) {
-            GroupMetadata row = slot.row();
-            RaftMemberComponents<?, ?, ?> engine = slot.running();
-            if (row != null && engine != null) {
-                ReplicaSizeTracker footprint = engine.replica().footprint();
+        for (ReplicaLifecycleManager lifecycle : own) {
+            GroupMetadata metadata = lifecycle.row();
+            RaftMemberComponents<?, ?, ?> engine = lifecycle.running();
+            if (metadata != null && engine != null) {
+                ReplicaSizeTracker sizeTracker = engine.replica().footprint();
                 all.add(new Stored(
-                        row.id(), !engine.settings().isOnDisk(), footprint.snapshotBytes(), footprint.logBytes()));
+                        metadata.id(),
+                        !engine.settings().isOnDisk(),
+                        sizeTracker.snapshotBytes(),
+                        sizeTracker.logBytes()));
             }
         }
         long snapshotBytes = all.stream()

@@ -16,7 +16,7 @@ final class HostedMessageRecipientLookup implements MessageRecipientLookup {
     private final Function<GroupMetadata, @Nullable LeaderRequestRouter> routes;
     private final LongSupplier clusterId;
     private final GroupTypeRegistry types;
-    private final GroupCatalogueUpdater editor;
+    private final GroupCatalogueUpdater updater;
     private final BooleanSupplier mayDelete;
 
     /** The latest version of the cluster's group metadata to which this host has adjusted its replicas. */
@@ -26,12 +26,12 @@ final class HostedMessageRecipientLookup implements MessageRecipientLookup {
             Function<GroupMetadata, @Nullable LeaderRequestRouter> routes,
             LongSupplier clusterId,
             GroupTypeRegistry types,
-            GroupCatalogueUpdater editor,
+            GroupCatalogueUpdater updater,
             BooleanSupplier mayDelete) {
         this.routes = routes;
         this.clusterId = clusterId;
         this.types = types;
-        this.editor = editor;
+        this.updater = updater;
         this.mayDelete = mayDelete;
     }
 
@@ -51,7 +51,7 @@ final class HostedMessageRecipientLookup implements MessageRecipientLookup {
 
     @Override
     public void catchUp(Reply<GroupCatalogueState> reply) {
-        editor.catchUp(editor.timing().nanoTime() + editor.timing().electionNanos(), reply);
+        updater.catchUp(updater.timing().nanoTime() + updater.timing().electionNanos(), reply);
     }
 
     @Override

@@ -61,10 +61,11 @@ final class IncomingReplicaCapacityGuard implements ReplicaSizeTracker.Listener 
      * Returns whether a replica that is about to start needs this guard. It does if it is being moved to this host and
      * has not finished loading its group's state.
      */
-    static boolean isNeeded(GroupMetadata row, ReplicaMetadata replica, HostWideReplicaStorage files) {
-        return row.assignment() != null
-                && !row.firstMembers().contains(replica.memberId())
-                && ((row.isMoving(replica.host()) && files.extent(replica.key()).lastIndex() == 0)
+    static boolean isNeeded(GroupMetadata group, ReplicaMetadata replica, HostWideReplicaStorage files) {
+        return group.assignment() != null
+                && !group.firstMembers().contains(replica.memberId())
+                && ((group.isMoving(replica.host())
+                                && files.extent(replica.key()).lastIndex() == 0)
                         || files.loadingMark(replica.key()).exists());
     }
 

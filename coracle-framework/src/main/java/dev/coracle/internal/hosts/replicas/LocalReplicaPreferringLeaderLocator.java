@@ -7,8 +7,8 @@ import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.command.QueryTask;
 import dev.coracle.internal.command.StateMachineCallTask;
 import dev.coracle.internal.effects.leader.DeliverMessagesTask;
+import dev.coracle.internal.effects.leader.EffectQueryTask;
 import dev.coracle.internal.effects.leader.OutboxAdminTask;
-import dev.coracle.internal.effects.leader.OutboxAndTimerQueryTask;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.request.LeaderTask;
@@ -31,19 +31,19 @@ import org.jspecify.annotations.Nullable;
  * other hosts.
  */
 final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
-    private final ReplicaLifecycleManager slot;
+    private final ReplicaLifecycleManager lifecycle;
     private final long ownHost;
     private final GroupAddressBook contacts;
     private final MonitoredPeerRegistry peers;
 
     LocalReplicaPreferringLeaderLocator(
-            ReplicaLifecycleManager slot,
+            ReplicaLifecycleManager lifecycle,
             long ownHost,
             GroupAddressBook contacts,
             MonitoredPeerRegistry peers,
             RequestRetryQueue parked) {
-        super(slot.name(), peers.sender, parked);
-        this.slot = slot;
+        super(lifecycle.name(), peers.sender, parked);
+        this.lifecycle = lifecycle;
         this.ownHost = ownHost;
         this.contacts = contacts;
         this.peers = peers;
@@ -51,30 +51,31 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
 
     @Override
     public @Nullable RequestDestination locate(RetryingRequest<?> attempt, long nowNanos) {
-        RaftMemberComponents<?, ?, ?> local = slot.serving();
-        GroupMetadata row = slot.row();
+        RaftMemberComponents<?, ?, ?> local = lifecycle.serving();
+        GroupMetadata group = lifecycle.row();
         LeaderTask<?> task = attempt.task();
-        if (slot.isDeleted()) {
-            attempt.giveUp(ReplyCallbackFactory.refused(slot.status().whyNotRunning()));
+        if (lifecycle.isDeleted()) {
+            attempt.giveUp(ReplyCallbackFactory.refused(lifecycle.status().whyNotRunning()));
             return null;
-        } else if (row == null || (local == null && row.replicas().size() == 1 && row.replicaOn(ownHost) != null)) {
+        } else if (group == null
+                || (local == null && group.replicas().size() == 1 && group.replicaOn(ownHost) != null)) {
             attempt.failed(ReplyCallbackFactory.failure(
-                    Failure.Kind.NO_LEADER, slot.status().whyNotRunning()));
+                    Failure.Kind.NO_LEADER, lifecycle.status().whyNotRunning()));
             return null;
         } else if (task instanceof DeliverMessagesTask deliver
-                && deliver.delivery().recipientCluster() != row.clusterId()) {
+                && deliver.delivery().recipientCluster() != group.clusterId()) {
             // The recipient group has been replaced by another group with the same name. The sender must detect this,
             // because a receiving host of an older release (data format version 7) would deliver the messages to the
             // new group.
             attempt.giveUp(ReplyCallbackFactory.refused("the recipient has been replaced"));
             return null;
         } else if (local == null || isAlwaysEncoded(task)) {
-            return choose(attempt, nowNanos, row);
+            return choose(attempt, nowNanos, group);
         } else if (task.kind() == CallKind.REQUIRE_VERSION || local.settings().service != null) {
             // Encode the task and send it to the local replica, as a remote client would. Two cases need this: a
             // REQUIRE_VERSION task gets its dependencies from the decoder, and a built-in service such as the store
             // validates commands on the receiving side.
-            return toHost(ownHost, peers.local(), row, true);
+            return toHost(ownHost, peers.local(), group, true);
         }
         local.route().send(attempt, attempt.tryDeadlineNanos() - nowNanos);
         return null;
@@ -89,12 +90,12 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
                 || task instanceof StateMachineCallTask<?>
                 || task instanceof DeliverMessagesTask
                 || task instanceof OutboxAdminTask
-                || task instanceof OutboxAndTimerQueryTask<?>;
+                || task instanceof EffectQueryTask<?>;
     }
 
     @Override
     public long leader() {
-        RaftMemberComponents<?, ?, ?> local = slot.serving();
+        RaftMemberComponents<?, ?, ?> local = lifecycle.serving();
         long leader = local == null ? RawNode.NONE : local.node().leader();
         return leader == RawNode.NONE ? super.leader() : ReplicaMetadata.hostOf(leader);
     }
@@ -102,7 +103,7 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
     @Override
     protected @Nullable MonitoredPeer peer(long host) {
         if (host == ownHost) {
-            return slot.serving() == null ? null : peers.local();
+            return lifecycle.serving() == null ? null : peers.local();
         }
         String address = host == 0 ? null : contacts.addressOf(host);
         return address == null ? null : peers.of(host, 0, address);
@@ -114,11 +115,11 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
     }
 
     private @Nullable CallHandler localCalls() {
-        RaftMemberComponents<?, ?, ?> local = slot.running();
+        RaftMemberComponents<?, ?, ?> local = lifecycle.running();
         return local == null
                 ? null
                 : new ReplicaCallHandler(
-                        local.calls(), local.node(), slot.threads().queue(), () -> false);
+                        local.calls(), local.node(), lifecycle.threads().queue(), () -> false);
     }
 
     /**
@@ -130,7 +131,9 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
 
     @Override
     protected String explain(Throwable error, MonitoredPeer peer) {
-        return (slot.concernsHost() && slot.running() == null ? slot.status().whyNotRunning() + "; " : "")
+        return (lifecycle.concernsHost() && lifecycle.running() == null
+                        ? lifecycle.status().whyNotRunning() + "; "
+                        : "")
                 + RpcClientUtils.text(error);
     }
 }

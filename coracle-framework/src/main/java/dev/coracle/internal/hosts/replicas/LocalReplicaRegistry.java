@@ -54,7 +54,7 @@ public final class LocalReplicaRegistry {
      * The replica managers of all groups, by group name. Modified only while holding this object's lock, like the two
      * maps below.
      */
-    private final NavigableMap<String, ReplicaLifecycleManager> slots = new ConcurrentSkipListMap<>();
+    private final NavigableMap<String, ReplicaLifecycleManager> lifecycles = new ConcurrentSkipListMap<>();
 
     /** The replica managers by group name, like {@code slots}, but without the groups that run only on other hosts. */
     private final NavigableMap<String, ReplicaLifecycleManager> own = new ConcurrentSkipListMap<>();
@@ -85,7 +85,7 @@ public final class LocalReplicaRegistry {
             ReplicaFactory factory,
             HostWideReplicaStorage files,
             GroupTypeRegistry types,
-            GroupCatalogueUpdater editor,
+            GroupCatalogueUpdater updater,
             Consumer<Dropped.Stop> reports) {
         this.root = root;
         this.factory = factory;
@@ -96,15 +96,16 @@ public final class LocalReplicaRegistry {
                 this::routeTo,
                 factory::clusterId,
                 types,
-                editor,
+                updater,
                 () -> factory.requires(CompatibilityVersion.PLACEMENT));
         types.plans().forEach((name, plan) -> own.put(name, newSlot(name, plan)));
     }
 
     private ReplicaLifecycleManager newSlot(String name, @Nullable ReplicaStartSettings plan) {
-        ReplicaLifecycleManager slot = new ReplicaLifecycleManager(name, root.id(), plan, factory, files, recipients);
-        slots.put(name, slot);
-        return slot;
+        ReplicaLifecycleManager lifecycle =
+                new ReplicaLifecycleManager(name, root.id(), plan, factory, files, recipients);
+        lifecycles.put(name, lifecycle);
+        return lifecycle;
     }
 
     /**
@@ -118,11 +119,12 @@ public final class LocalReplicaRegistry {
         GroupCatalogueState before = Objects.requireNonNullElse(followed, GroupCatalogueState.EMPTY);
         if (followed == null) {
             files.shapes.store(state.groupsOn(root.id()).stream()
-                    .map(row -> row.traits().type())
+                    .map(group -> group.traits().type())
                     .collect(Collectors.toSet()));
             factory.warnOfStraySkips(state);
             files.dropAllBut(state.groupsOn(root.id()).stream()
-                    .map(row -> Objects.requireNonNull(row.replicaOn(root.id())).key())
+                    .map(group ->
+                            Objects.requireNonNull(group.replicaOn(root.id())).key())
                     .collect(Collectors.toSet()));
         }
         followed = state;
@@ -130,20 +132,20 @@ public final class LocalReplicaRegistry {
         Map<Long, CompletableFuture<List<Long>>> downs = new HashMap<>();
         for (String name : state.groups().changedSince(before.groups())) {
             GroupMetadata old = before.group(name);
-            GroupMetadata row = state.group(name);
-            if (old != null && (row == null || row.id() != old.id())) {
+            GroupMetadata group = state.group(name);
+            if (old != null && (group == null || group.id() != old.id())) {
                 downs.put(old.id(), end(old));
             }
-            follow(name, row);
+            follow(name, group);
         }
         reportDrops(state.deletions(), downs);
         if (state.deleted() != before.deleted()) {
-            for (ReplicaLifecycleManager slot : own.values()) {
-                if (state.deletions().declared().contains(GroupNames.setOf(slot.name()))) {
-                    slot.refuseIfMissing(
+            for (ReplicaLifecycleManager lifecycle : own.values()) {
+                if (state.deletions().declared().contains(GroupNames.setOf(lifecycle.name()))) {
+                    lifecycle.refuseIfMissing(
                             "the group was deleted, and no declaration brings it back. Take it out of the builder, or create or restore it. After `cluster restore --without-groups`, go on with `cluster restore-groups`");
                 }
-                Optional.ofNullable(slot.running())
+                Optional.ofNullable(lifecycle.running())
                         .ifPresent(engine -> engine.effects().onDeletion());
             }
         }
@@ -154,23 +156,23 @@ public final class LocalReplicaRegistry {
      * future completes with the IDs of the voters in the replica's last known configuration.
      */
     private CompletableFuture<List<Long>> end(GroupMetadata deleted) {
-        ReplicaLifecycleManager slot = Objects.requireNonNull(slots.remove(deleted.name()));
-        ending.put(deleted.id(), slot);
-        var unused = slot.delete().thenRun(() -> ending.remove(deleted.id()));
-        return slot.down();
+        ReplicaLifecycleManager lifecycle = Objects.requireNonNull(lifecycles.remove(deleted.name()));
+        ending.put(deleted.id(), lifecycle);
+        var unused = lifecycle.delete().thenRun(() -> ending.remove(deleted.id()));
+        return lifecycle.down();
     }
 
-    private void follow(String name, @Nullable GroupMetadata row) {
-        ReplicaLifecycleManager slot = slots.get(name);
+    private void follow(String name, @Nullable GroupMetadata group) {
+        ReplicaLifecycleManager lifecycle = lifecycles.get(name);
         ReplicaStartSettings declared = types.plans().get(name);
-        if (slot == null && (row != null || declared != null)) {
-            slot = newSlot(name, declared == null ? types.planFor(Objects.requireNonNull(row)) : declared);
+        if (lifecycle == null && (group != null || declared != null)) {
+            lifecycle = newSlot(name, declared == null ? types.planFor(Objects.requireNonNull(group)) : declared);
         }
-        if (slot != null && row != null) {
-            slot.follow(row);
+        if (lifecycle != null && group != null) {
+            lifecycle.follow(group);
         }
-        if (slot != null && slot.concernsHost()) {
-            own.put(name, slot);
+        if (lifecycle != null && lifecycle.concernsHost()) {
+            own.put(name, lifecycle);
         } else {
             own.remove(name);
         }
@@ -198,11 +200,11 @@ public final class LocalReplicaRegistry {
      * deleted, or if this host has not yet processed the group's metadata.
      */
     public @Nullable LeaderRequestRouter routeTo(GroupMetadata group) {
-        ReplicaLifecycleManager slot = slots.get(group.name());
-        GroupMetadata row = slot == null ? null : slot.row();
-        return slot == null || row == null || row.id() != group.id()
+        ReplicaLifecycleManager lifecycle = lifecycles.get(group.name());
+        GroupMetadata metadata = lifecycle == null ? null : lifecycle.row();
+        return lifecycle == null || metadata == null || metadata.id() != group.id()
                 ? null
-                : slot.clients().route(() -> factory.newRoute(slot, root));
+                : lifecycle.clients().route(() -> factory.newRoute(lifecycle, root));
     }
 
     /**
@@ -211,7 +213,7 @@ public final class LocalReplicaRegistry {
      */
     public void refuseMissing(String reason) {
         LOG.error("the declared groups cannot be created: {}", reason);
-        slots.values().forEach(slot -> slot.refuseIfMissing(reason));
+        lifecycles.values().forEach(lifecycle -> lifecycle.refuseIfMissing(reason));
     }
 
     /**
@@ -219,7 +221,7 @@ public final class LocalReplicaRegistry {
      * the cluster's catalogue of groups.
      */
     public @Nullable ReplicaLifecycleManager slot(String name) {
-        return slots.get(name);
+        return lifecycles.get(name);
     }
 
     /**
@@ -227,14 +229,14 @@ public final class LocalReplicaRegistry {
      * group with the given ID.
      */
     public @Nullable ReplicaLifecycleManager slot(String name, long id) {
-        ReplicaLifecycleManager slot = slots.get(name);
-        GroupMetadata row = slot == null ? null : slot.row();
-        return row != null && row.id() == id ? slot : null;
+        ReplicaLifecycleManager lifecycle = lifecycles.get(name);
+        GroupMetadata group = lifecycle == null ? null : lifecycle.row();
+        return group != null && group.id() == id ? lifecycle : null;
     }
 
     /** Returns the managers of all groups, sorted by group name. */
     public List<ReplicaLifecycleManager> slots() {
-        return List.copyOf(slots.values());
+        return List.copyOf(lifecycles.values());
     }
 
     /** Returns the replica managers of all groups, except for groups that run only on other hosts. */
@@ -250,7 +252,7 @@ public final class LocalReplicaRegistry {
     public boolean hasEffects() {
         return types.hasEffects()
                 || (factory.requires(CompatibilityVersion.EFFECTS) && hasUnknownTypes())
-                || slots.values().stream()
+                || lifecycles.values().stream()
                         .map(ReplicaLifecycleManager::running)
                         .anyMatch(engine -> engine != null
                                 && engine.effects().state().origin().hasBegun());
@@ -268,7 +270,7 @@ public final class LocalReplicaRegistry {
 
     /** Returns whether the cluster has a group whose type this host's application has not registered. */
     public boolean hasUnknownTypes() {
-        return slots.values().stream().anyMatch(ReplicaLifecycleManager::lacksType);
+        return lifecycles.values().stream().anyMatch(ReplicaLifecycleManager::lacksType);
     }
 
     /**
@@ -276,10 +278,10 @@ public final class LocalReplicaRegistry {
      * replica is not running, or if it is a follower that is being moved between hosts.
      */
     public @Nullable ConsistentBackupSource cutSource(String name, long id) {
-        ReplicaLifecycleManager slot = id == 0 ? slot(name) : slot(name, id);
-        RaftMemberComponents<?, ?, ?> engine = slot == null ? null : slot.serving();
-        GroupMetadata row = slot == null ? null : slot.row();
-        ReplicaMetadata replica = row == null ? null : row.replicaOn(root.id());
+        ReplicaLifecycleManager lifecycle = id == 0 ? slot(name) : slot(name, id);
+        RaftMemberComponents<?, ?, ?> engine = lifecycle == null ? null : lifecycle.serving();
+        GroupMetadata group = lifecycle == null ? null : lifecycle.row();
+        ReplicaMetadata replica = group == null ? null : group.replicaOn(root.id());
         return engine == null
                         || replica == null
                         || replica.memberId() != engine.node().id()
@@ -288,8 +290,8 @@ public final class LocalReplicaRegistry {
     }
 
     /** Creates the components that this host needs to send requests to a group as a client. */
-    public GroupClientDependencies newClient(ReplicaLifecycleManager slot, GroupTypeSettings<?, ?, ?> type) {
-        return factory.newClient(slot, type.template(), root);
+    public GroupClientDependencies newClient(ReplicaLifecycleManager lifecycle, GroupTypeSettings<?, ?, ?> type) {
+        return factory.newClient(lifecycle, type.template(), root);
     }
 
     /**
@@ -297,7 +299,7 @@ public final class LocalReplicaRegistry {
      * snapshot or stopped.
      */
     public CompletableFuture<?> restored() {
-        return forAll(slot -> slot.after(StartedReplica::restored));
+        return forAll(lifecycle -> lifecycle.after(StartedReplica::restored));
     }
 
     /**
@@ -305,14 +307,14 @@ public final class LocalReplicaRegistry {
      * voter or stopped. Replicas that are being moved between hosts are not awaited.
      */
     public CompletableFuture<?> promoted() {
-        return forAll(slot -> slot.after(
-                replica -> slot.isPlaced() ? replica.promoted() : CompletableFuture.completedFuture(VoidResult.DONE)));
+        return forAll(lifecycle -> lifecycle.after(replica ->
+                lifecycle.isPlaced() ? replica.promoted() : CompletableFuture.completedFuture(VoidResult.DONE)));
     }
 
     /** Transfers the leadership of every group that this host leads to another host. The transfers run concurrently. */
     public CompletableFuture<?> handOver() {
-        return forAll(slot -> {
-            RaftMemberComponents<?, ?, ?> running = slot.running();
+        return forAll(lifecycle -> {
+            RaftMemberComponents<?, ?, ?> running = lifecycle.running();
             return running == null
                     ? CompletableFuture.completedFuture(VoidResult.DONE)
                     : running.leadership().handOver();
@@ -322,8 +324,8 @@ public final class LocalReplicaRegistry {
     /** Stops all replicas permanently. The future completes when they are down. */
     public synchronized CompletableFuture<?> close(StopReason reason) {
         closed = true;
-        return CompletableFuture.allOf(Stream.concat(slots.values().stream(), ending.values().stream())
-                .map(slot -> slot.close(reason))
+        return CompletableFuture.allOf(Stream.concat(lifecycles.values().stream(), ending.values().stream())
+                .map(lifecycle -> lifecycle.close(reason))
                 .toArray(CompletableFuture<?>[]::new));
     }
 

@@ -18,7 +18,7 @@ import dev.coracle.internal.hosts.root.ReplicaPlacementCoordinator;
 import dev.coracle.internal.local.DeferredNetworkReference;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.MemberLifecycle;
-import dev.coracle.internal.member.MemberThreadsAndListeners;
+import dev.coracle.internal.member.MemberResources;
 import dev.coracle.internal.member.ProcessWideServices;
 import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.member.RaftNodeStarter;
@@ -98,7 +98,7 @@ public final class ReplicaFactory {
     public ReplicaFactory(
             MemberConfiguration<?, ?, ?> host,
             RaftMemberComponents<?, ?, ?> rootGroup,
-            MemberThreadsAndListeners rootResources,
+            MemberResources rootResources,
             DeferredNetworkReference network,
             ReplicaPlacementCoordinator placement,
             HostWideReplicaStorage files,
@@ -162,7 +162,7 @@ public final class ReplicaFactory {
      */
     void warnOfStraySkips(GroupCatalogueState state) {
         for (LogEntryToSkip entry : host.skippedEntries) {
-            if (state.groups().values().stream().noneMatch(row -> row.clusterId() == entry.clusterId())) {
+            if (state.groups().values().stream().noneMatch(group -> group.clusterId() == entry.clusterId())) {
                 LOG.warn(
                         "{}: {} names no group that this host has recorded; compare it with the error",
                         host.name("skipEntry"),
@@ -176,7 +176,7 @@ public final class ReplicaFactory {
      * stopping, and reports the failure as its stop reason.
      */
     <C, R extends @Nullable Object, S extends StateMachine<C, R>> StartedReplica start(
-            GroupMetadata row,
+            GroupMetadata group,
             ReplicaMetadata placed,
             MemberConfiguration<C, R, S> settings,
             GroupThreads threads,
@@ -184,26 +184,31 @@ public final class ReplicaFactory {
             BooleanSupplier inTransit) {
         settings.applied = pools.observe(
                 new World.Replica(
-                        row.name(), row.id(), row.clusterId(), placed.memberId(), placed.key(), row.firstMembers()),
+                        group.name(),
+                        group.id(),
+                        group.clusterId(),
+                        placed.memberId(),
+                        placed.key(),
+                        group.firstMembers()),
                 settings.machine);
-        files.shapes.attach(row.traits().type(), settings.machine);
+        files.shapes.attach(group.traits().type(), settings.machine);
         if (settings.deciding() != null) {
             SplittableRandom ids = newRandom();
             settings.firstUniqueId = new UUID(ids.nextLong(), ids.nextLong());
         }
-        settings.budgets = budgets.forGroup(row.id());
+        settings.budgets = budgets.forGroup(group.id());
         settings.skippedEntries = host.skippedEntries.stream()
-                .filter(entry -> entry.clusterId() == row.clusterId())
+                .filter(entry -> entry.clusterId() == group.clusterId())
                 .toList();
-        ReplicaStorage storage = new ReplicaStorage(files, row, placed, settings.applied);
-        MemberThreadsAndListeners resources = new MemberThreadsAndListeners(
-                settings, threads.threads(), clock, threads.callbacks(), row.name(), () -> {});
+        ReplicaStorage storage = new ReplicaStorage(files, group, placed, settings.applied);
+        MemberResources resources =
+                new MemberResources(settings, threads.threads(), clock, threads.callbacks(), group.name(), () -> {});
         MemberLifecycle lifecycle = resources.lifecycle;
         var unusedStop = lifecycle.stopped().thenAccept(this::stopHostIfOutdated);
         try {
             AtomicReference<@Nullable MembershipProtocol> assembled = new AtomicReference<>();
             HostToReplicaServiceProvider context = newContext(
-                    row,
+                    group,
                     placed,
                     settings,
                     storage,
@@ -212,10 +217,10 @@ public final class ReplicaFactory {
                     () -> Objects.requireNonNull(assembled.get()));
             RaftMemberComponents<C, R, S> engine = new RaftMemberComponents<>(
                     settings, resources, new DeferredRaftNodeReference(placed.memberId(), lifecycle), context);
-            HostedMembershipProtocol protocol = placement.protocol(row, engine, resources);
+            HostedMembershipProtocol protocol = placement.protocol(group, engine, resources);
             assembled.set(protocol);
             guard.watch(engine.replica().tracker());
-            if (IncomingReplicaCapacityGuard.isNeeded(row, placed, files)) {
+            if (IncomingReplicaCapacityGuard.isNeeded(group, placed, files)) {
                 IncomingReplicaCapacityGuard arrival =
                         new IncomingReplicaCapacityGuard(placed, settings.isOnDisk(), lifecycle, heap, files);
                 engine.replica().footprint().setListener(arrival);
@@ -237,9 +242,9 @@ public final class ReplicaFactory {
             context.network()
                     .set(network.get()
                             .attach(
-                                    row.id(),
+                                    group.id(),
                                     placed.memberId(),
-                                    row.clusterId(),
+                                    group.clusterId(),
                                     engine.transfers(),
                                     new ReplicaCallHandler(engine.calls(), engine.node(), threads.queue(), inTransit)));
             nodeStart.run(false);
@@ -268,7 +273,7 @@ public final class ReplicaFactory {
     }
 
     private HostToReplicaServiceProvider newContext(
-            GroupMetadata row,
+            GroupMetadata group,
             ReplicaMetadata placed,
             MemberConfiguration<?, ?, ?> settings,
             ReplicaStorage storage,
@@ -281,18 +286,18 @@ public final class ReplicaFactory {
                 root,
                 new GroupMemberIdentity(
                         Dialect.NATIVE,
-                        row.clusterId(),
+                        group.clusterId(),
                         hosts.clusterName(),
                         ApplicationKindCompatibility.moreSpecific(
-                                settings.kind, row.traits().kind()),
+                                settings.kind, group.traits().kind()),
                         placed.memberId(),
                         hosts.incarnation()),
                 new ProcessWideServices.DialectRules(
-                        CoracleLogFormat.INSTANCE, placement.rules(row), NonCoracleLeaderRequestForwarder.NONE),
+                        CoracleLogFormat.INSTANCE, placement.rules(group), NonCoracleLeaderRequestForwarder.NONE),
                 protocol,
                 newRandom(),
                 storage,
-                new ReplicaAddressBook(root.contacts(), row),
+                new ReplicaAddressBook(root.contacts(), group),
                 view,
                 ResultDecoder.in(queue, clock),
                 new HostedGroupVersionRequirements(settings.version(), root.versions(), rootGate),
@@ -300,27 +305,27 @@ public final class ReplicaFactory {
     }
 
     /** Creates a route from this host to a group's leader. */
-    LeaderRequestRouter newRoute(ReplicaLifecycleManager slot, DeferredRaftNodeReference rootNode) {
+    LeaderRequestRouter newRoute(ReplicaLifecycleManager lifecycle, DeferredRaftNodeReference rootNode) {
         RequestRetryQueue parked = new RequestRetryQueue();
         return new RemoteRequestRouter(
                 peers.sender,
-                new LocalReplicaPreferringLeaderLocator(slot, rootNode.id(), root.contacts(), peers, parked),
+                new LocalReplicaPreferringLeaderLocator(lifecycle, rootNode.id(), root.contacts(), peers, parked),
                 parked,
-                ResultDecoder.in(slot.threads().queue(), clock),
+                ResultDecoder.in(lifecycle.threads().queue(), clock),
                 RemoteRequestRouter.Limit.NONE);
     }
 
     /** Creates the components of this host's client for a group. */
     GroupClientDependencies newClient(
-            ReplicaLifecycleManager slot, MemberConfiguration<?, ?, ?> type, DeferredRaftNodeReference rootNode) {
-        LeaderRequestRouter route = newRoute(slot, rootNode);
+            ReplicaLifecycleManager lifecycle, MemberConfiguration<?, ?, ?> type, DeferredRaftNodeReference rootNode) {
+        LeaderRequestRouter route = newRoute(lifecycle, rootNode);
         return new GroupClientDependencies(
                 new PendingRequestTracker(
-                        new HostRequestRouteProvider(route, slot, rootNode),
+                        new HostRequestRouteProvider(route, lifecycle, rootNode),
                         Math.max(type.maxPendingBytes, host.maxPendingBytes),
                         host.budgets.openPending(type.maxEntryBytes + PendingRequestTracker.REQUEST_OVERHEAD_BYTES),
                         host.requestTimeout,
-                        new RequestTraceFactory(type.requestObserverOr(host.requestObserver), slot.name())),
+                        new RequestTraceFactory(type.requestObserverOr(host.requestObserver), lifecycle.name())),
                 CommandVersionGate.ofClient(route, () -> 0),
                 newRandom().nextLong());
     }

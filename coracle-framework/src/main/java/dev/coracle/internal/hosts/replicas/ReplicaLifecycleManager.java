@@ -49,7 +49,7 @@ public final class ReplicaLifecycleManager {
     private final @Nullable ReplicaStartSettings plan;
 
     /** The group's metadata, or null until the cluster has recorded the group. */
-    private volatile @Nullable GroupMetadata row;
+    private volatile @Nullable GroupMetadata group;
 
     /** The state of the replica. Modified only on the worker. */
     private volatile ReplicaLifecycleState state = new ReplicaLifecycleState.Vacant();
@@ -105,8 +105,8 @@ public final class ReplicaLifecycleManager {
      * Called for each new state of the group catalogue that contains the group.
      */
     void follow(GroupMetadata current) {
-        if (!current.equals(row)) {
-            row = current;
+        if (!current.equals(group)) {
+            group = current;
             worker.execute(this::update);
         }
     }
@@ -123,7 +123,7 @@ public final class ReplicaLifecycleManager {
     }
 
     private void update() {
-        GroupMetadata current = Objects.requireNonNull(row);
+        GroupMetadata current = Objects.requireNonNull(group);
         boolean ends = deleted;
         ReplicaMetadata wanted = ends ? null : current.replicaOn(host);
         ReplicaMetadata old = state.placed();
@@ -285,7 +285,7 @@ public final class ReplicaLifecycleManager {
      */
     void refuseIfMissing(String reason) {
         worker.execute(() -> {
-            if (row == null) {
+            if (group == null) {
                 state = state.withProblem(reason);
             }
         });
@@ -322,7 +322,7 @@ public final class ReplicaLifecycleManager {
             }
             state = new ReplicaLifecycleState.Starting(Objects.requireNonNull(state.placed()));
         }
-        if (row != null) {
+        if (group != null) {
             state = state.withoutProblem();
             update();
         }
@@ -407,7 +407,7 @@ public final class ReplicaLifecycleManager {
      * behind, or may stop at any moment.
      */
     private boolean isInTransit() {
-        GroupMetadata current = row;
+        GroupMetadata current = group;
         return current != null && current.isMoving(host) && !leads();
     }
 
@@ -444,7 +444,7 @@ public final class ReplicaLifecycleManager {
      * places the group entirely on other hosts.
      */
     public boolean concernsHost() {
-        GroupMetadata current = row;
+        GroupMetadata current = group;
         return current == null || current.concerns(host);
     }
 
@@ -476,7 +476,7 @@ public final class ReplicaLifecycleManager {
      * includes the replica's term, last log entry and voters.
      */
     public ReplicaRecoveryInfo facts() {
-        GroupMetadata current = row;
+        GroupMetadata current = group;
         ReplicaMetadata replica = replicaRow();
         NodeView view = lastView();
         return current == null || replica == null
@@ -526,7 +526,7 @@ public final class ReplicaLifecycleManager {
      * moved or removed.
      */
     boolean isPlaced() {
-        GroupMetadata current = row;
+        GroupMetadata current = group;
         ReplicaMetadata replica = replicaRow();
         return current != null && replica != null && !replica.leaving() && !current.isMoving(host);
     }
@@ -537,12 +537,12 @@ public final class ReplicaLifecycleManager {
     }
 
     private @Nullable ReplicaMetadata replicaRow() {
-        GroupMetadata current = row;
+        GroupMetadata current = group;
         return current == null ? null : current.replicaOn(host);
     }
 
     public ReplicaLifecycleReport status() {
-        return new ReplicaLifecycleReport(name, host, row, deleted, state);
+        return new ReplicaLifecycleReport(name, host, group, deleted, state);
     }
 
     public GroupClientCache clients() {
@@ -558,14 +558,14 @@ public final class ReplicaLifecycleManager {
      * the group.
      */
     public String type() {
-        GroupMetadata current = row;
+        GroupMetadata current = group;
         return current != null
                 ? current.traits().type()
                 : Objects.requireNonNull(plan).type().name();
     }
 
     public @Nullable GroupMetadata row() {
-        return row;
+        return group;
     }
 
     GroupThreads threads() {

@@ -12,15 +12,15 @@ import org.jspecify.annotations.Nullable;
 public final class ReplicaLifecycleReport {
     private final String name;
     private final long host;
-    private final @Nullable GroupMetadata row;
+    private final @Nullable GroupMetadata group;
     private final boolean deleted;
     private final ReplicaLifecycleState state;
 
     ReplicaLifecycleReport(
-            String name, long host, @Nullable GroupMetadata row, boolean deleted, ReplicaLifecycleState state) {
+            String name, long host, @Nullable GroupMetadata group, boolean deleted, ReplicaLifecycleState state) {
         this.name = name;
         this.host = host;
-        this.row = row;
+        this.group = group;
         this.deleted = deleted;
         this.state = state;
     }
@@ -92,14 +92,14 @@ public final class ReplicaLifecycleReport {
         if (stopped != null) {
             return "the replica of \"" + name + "\" on this host has stopped: " + stopped;
         }
-        if (row == null) {
+        if (group == null) {
             return "the group \"" + name
                     + "\" has not been created yet, which needs a majority of the hosts with its type";
         }
-        if (!row.concerns(host)) {
-            return "this host has no replica of \"" + name + "\", which runs on the hosts " + row.hosts(false);
+        if (!group.concerns(host)) {
+            return "this host has no replica of \"" + name + "\", which runs on the hosts " + group.hosts(false);
         }
-        return row.replicaOn(host) == null
+        return group.replicaOn(host) == null
                 ? "this host has no replica of \"" + name + "\" until it is a voter"
                 : "the replica of \"" + name + "\" on this host is starting";
     }

@@ -43,13 +43,15 @@ public final class ReplicaStatusCollector {
      * Returns a future that completes by the deadline with a status sample of each replica, and never fails. Replicas
      * that are deleted or moved to another host in the meantime are omitted, because their stop is not a failure.
      */
-    public CompletableFuture<List<ReplicaStatusSample>> ask(List<ReplicaLifecycleManager> slots, long deadlineNanos) {
-        List<CompletableFuture<ReplicaStatusSample>> samples =
-                slots.stream().map(slot -> ask(slot, deadlineNanos)).toList();
+    public CompletableFuture<List<ReplicaStatusSample>> ask(
+            List<ReplicaLifecycleManager> lifecycles, long deadlineNanos) {
+        List<CompletableFuture<ReplicaStatusSample>> samples = lifecycles.stream()
+                .map(lifecycle -> ask(lifecycle, deadlineNanos))
+                .toList();
         CompletableFuture<List<ReplicaStatusSample>> all = CompletableFuture.allOf(
                         samples.toArray(CompletableFuture<?>[]::new))
-                .thenApply(done -> IntStream.range(0, slots.size())
-                        .filter(i -> !slots.get(i).isRemoved())
+                .thenApply(done -> IntStream.range(0, lifecycles.size())
+                        .filter(i -> !lifecycles.get(i).isRemoved())
                         .mapToObj(i -> samples.get(i).join())
                         .toList());
         if (!all.isDone()) {
@@ -57,8 +59,8 @@ public final class ReplicaStatusCollector {
             // timeout. The timer's action is replaced by a no-op once all replicas have responded, so that the pending
             // timer does not keep the results in memory.
             AtomicReference<Runnable> giveUp = new AtomicReference<>(() -> {
-                for (int i = 0; i < slots.size(); i++) {
-                    samples.get(i).complete(unanswered(slots.get(i), "no answer in time"));
+                for (int i = 0; i < lifecycles.size(); i++) {
+                    samples.get(i).complete(unanswered(lifecycles.get(i), "no answer in time"));
                 }
             });
             var unused = all.thenRun(() -> giveUp.set(() -> {}));
@@ -68,37 +70,37 @@ public final class ReplicaStatusCollector {
         return all;
     }
 
-    private static CompletableFuture<ReplicaStatusSample> ask(ReplicaLifecycleManager slot, long deadlineNanos) {
-        RaftMemberComponents<?, ?, ?> engine = slot.running();
+    private static CompletableFuture<ReplicaStatusSample> ask(ReplicaLifecycleManager lifecycle, long deadlineNanos) {
+        RaftMemberComponents<?, ?, ?> engine = lifecycle.running();
         if (engine == null || engine.node().get() == null) {
-            return CompletableFuture.completedFuture(notRunning(slot));
+            return CompletableFuture.completedFuture(notRunning(lifecycle));
         }
         CompletableFuture<ReplicaStatusSample> sample = new CompletableFuture<>();
         engine.status()
                 .status(
                         deadlineNanos,
                         ReplyCallbackFactory.of(
-                                status -> sample.complete(answered(slot, engine, status)),
+                                status -> sample.complete(answered(lifecycle, engine, status)),
                                 failure -> sample.complete(
-                                        unanswered(slot, ReplicaMetadata.namingHosts(failure.text())))));
+                                        unanswered(lifecycle, ReplicaMetadata.namingHosts(failure.text())))));
         return sample;
     }
 
     private static ReplicaStatusSample answered(
-            ReplicaLifecycleManager slot, RaftMemberComponents<?, ?, ?> engine, RaftStatus replica) {
+            ReplicaLifecycleManager lifecycle, RaftMemberComponents<?, ?, ?> engine, RaftStatus replica) {
         // Omit the warnings about calls from other clusters and about certificates, because the host's own status
         // includes them.
         List<String> warnings = new ArrayList<>(replica.warnings());
         warnings.removeAll(engine.context().identityWarnings());
         warnings.removeAll(engine.context().certificateWarnings());
-        warnings.replaceAll(Objects.requireNonNull(slot.row())::namingHosts);
+        warnings.replaceAll(Objects.requireNonNull(lifecycle.row())::namingHosts);
         String unreadyReason = ReplicaMetadata.namingHosts(replica.activity().unreadyReason());
         Vitals vitals = replica.activity().vitals();
         EffectsStatus effects = engine.effects().status();
         GroupStatus status = new GroupStatus(
-                slot.name(),
-                slot.type(),
-                clusterId(slot),
+                lifecycle.name(),
+                lifecycle.type(),
+                clusterId(lifecycle),
                 GroupStatus.State.RUNNING,
                 WarningClassifier.hearsNoLeader(unreadyReason)
                         ? RawNode.NONE
@@ -114,22 +116,22 @@ public final class ReplicaStatusCollector {
                 effects.timers(),
                 effects.keys());
         return new ReplicaStatusSample(
-                report(slot, status, status.voters(), hostsOf(vitals.silentPeers())),
-                slot.isPlaced() && !engine.status().isBetweenLeaders(replica),
+                report(lifecycle, status, status.voters(), hostsOf(vitals.silentPeers())),
+                lifecycle.isPlaced() && !engine.status().isBetweenLeaders(replica),
                 false,
                 replica.lastIndex() + replica.applied() + engine.replica().restoredBytes(),
                 engine.status().usage());
     }
 
-    private static ReplicaStatusSample unanswered(ReplicaLifecycleManager slot, String reason) {
-        NodeView view = slot.lastView();
-        if (view == null || slot.running() == null) {
-            return notRunning(slot);
+    private static ReplicaStatusSample unanswered(ReplicaLifecycleManager lifecycle, String reason) {
+        NodeView view = lifecycle.lastView();
+        if (view == null || lifecycle.running() == null) {
+            return notRunning(lifecycle);
         }
         GroupStatus status = new GroupStatus(
-                slot.name(),
-                slot.type(),
-                clusterId(slot),
+                lifecycle.name(),
+                lifecycle.type(),
+                clusterId(lifecycle),
                 GroupStatus.State.RUNNING,
                 ReplicaMetadata.hostOf(view.leader()),
                 view.term(),
@@ -141,16 +143,20 @@ public final class ReplicaStatusCollector {
                 List.of(NO_ANSWER + reason),
                 NO_ANSWER + reason);
         return new ReplicaStatusSample(
-                report(slot, status, status.voters(), List.of()), slot.isPlaced(), true, view.applied(), List.of());
+                report(lifecycle, status, status.voters(), List.of()),
+                lifecycle.isPlaced(),
+                true,
+                view.applied(),
+                List.of());
     }
 
-    private static ReplicaStatusSample notRunning(ReplicaLifecycleManager slot) {
+    private static ReplicaStatusSample notRunning(ReplicaLifecycleManager lifecycle) {
         GroupStatus.State state =
-                slot.status().whyStopped() == null ? GroupStatus.State.STARTING : GroupStatus.State.STOPPED;
+                lifecycle.status().whyStopped() == null ? GroupStatus.State.STARTING : GroupStatus.State.STOPPED;
         GroupStatus status = new GroupStatus(
-                slot.name(),
-                slot.type(),
-                clusterId(slot),
+                lifecycle.name(),
+                lifecycle.type(),
+                clusterId(lifecycle),
                 state,
                 RawNode.NONE,
                 0,
@@ -158,42 +164,43 @@ public final class ReplicaStatusCollector {
                 0,
                 List.of(),
                 UNKNOWN,
-                Optional.of(slot.status().whyNotRunning()));
-        List<Long> voters = hostsOf(slot.lastVoters());
-        return new ReplicaStatusSample(report(slot, status, voters, List.of()), slot.isPlaced(), false, 0, List.of());
+                Optional.of(lifecycle.status().whyNotRunning()));
+        List<Long> voters = hostsOf(lifecycle.lastVoters());
+        return new ReplicaStatusSample(
+                report(lifecycle, status, voters, List.of()), lifecycle.isPlaced(), false, 0, List.of());
     }
 
     private static ReplicaReport report(
-            ReplicaLifecycleManager slot, GroupStatus status, List<Long> voters, List<Long> silentHosts) {
-        HostStorage.Extent log = slot.storedLog();
-        GroupMetadata row = slot.row();
+            ReplicaLifecycleManager lifecycle, GroupStatus status, List<Long> voters, List<Long> silentHosts) {
+        HostStorage.Extent log = lifecycle.storedLog();
+        GroupMetadata group = lifecycle.row();
         long commit = Math.max(log.commit(), status.commit());
-        boolean hasData = row != null && commit > row.firstMembers().size();
+        boolean hasData = group != null && commit > group.firstMembers().size();
         return new ReplicaReport(
                 status,
                 voters,
                 silentHosts,
                 hasData ? commit : 0,
-                slot.status().mayBeDamaged() ? ReplicaReport.UNKNOWN : log.lastIndex());
+                lifecycle.status().mayBeDamaged() ? ReplicaReport.UNKNOWN : log.lastIndex());
     }
 
     private static List<Long> hostsOf(List<Long> members) {
         return members.stream().map(ReplicaMetadata::hostOf).sorted().toList();
     }
 
-    private static long clusterId(ReplicaLifecycleManager slot) {
-        GroupMetadata row = slot.row();
-        return row == null ? 0 : row.clusterId();
+    private static long clusterId(ReplicaLifecycleManager lifecycle) {
+        GroupMetadata group = lifecycle.row();
+        return group == null ? 0 : group.clusterId();
     }
 
     /** Returns why this host knows no leader of a group, or null if it knows one or its replica has stopped. */
-    public static @Nullable String whyLeaderless(ReplicaLifecycleManager slot) {
-        RaftMemberComponents<?, ?, ?> engine = slot.running();
+    public static @Nullable String whyLeaderless(ReplicaLifecycleManager lifecycle) {
+        RaftMemberComponents<?, ?, ?> engine = lifecycle.running();
         if (engine == null) {
-            return slot.status().whyStopped() == null && slot.concernsHost()
-                    ? slot.status().whyNotRunning()
+            return lifecycle.status().whyStopped() == null && lifecycle.concernsHost()
+                    ? lifecycle.status().whyNotRunning()
                     : null;
         }
-        return engine.node().leader() == RawNode.NONE ? "the group \"" + slot.name() + "\" has no leader" : null;
+        return engine.node().leader() == RawNode.NONE ? "the group \"" + lifecycle.name() + "\" has no leader" : null;
     }
 }

@@ -7,7 +7,7 @@ import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.checkpoint.DiskStateMachineLifecycle;
 import dev.coracle.internal.effects.state.ChecksumVerificationProgressFile;
 import dev.coracle.internal.local.GroupStorage;
-import dev.coracle.internal.local.MemberLogAndSnapshotStores;
+import dev.coracle.internal.local.MemberStores;
 import dev.coracle.internal.state.SkippedEntryMarkerFiles;
 import dev.coracle.node.StorageException;
 import java.util.concurrent.CompletableFuture;
@@ -18,29 +18,29 @@ import java.util.concurrent.CompletableFuture;
  */
 final class ReplicaStorage implements GroupStorage {
     private final HostWideReplicaStorage host;
-    private final GroupMetadata row;
+    private final GroupMetadata group;
     private final ReplicaMetadata replica;
     private final StateMachine<?, ?> applied;
 
     private volatile CompletableFuture<?> released = CompletableFuture.completedFuture(VoidResult.DONE);
 
     ReplicaStorage(
-            HostWideReplicaStorage host, GroupMetadata row, ReplicaMetadata replica, StateMachine<?, ?> applied) {
+            HostWideReplicaStorage host, GroupMetadata group, ReplicaMetadata replica, StateMachine<?, ?> applied) {
         this.host = host;
-        this.row = row;
+        this.group = group;
         this.replica = replica;
         this.applied = applied;
     }
 
     @Override
-    public MemberLogAndSnapshotStores open(StateMachine<?, ?> machine, DiskStateMachineLifecycle.MemberServices member)
+    public MemberStores open(StateMachine<?, ?> machine, DiskStateMachineLifecycle.MemberServices member)
             throws StorageException {
-        return host.open(replica, row.seedOf(replica), applied, machine, member);
+        return host.open(replica, group.seedOf(replica), applied, machine, member);
     }
 
     @Override
-    public void markRunning(MemberLogAndSnapshotStores stores, long term) throws StorageException {
-        boolean wasAdded = replica.memberId() != replica.host() && row.seedOf(replica) == null;
+    public void markRunning(MemberStores stores, long term) throws StorageException {
+        boolean wasAdded = replica.memberId() != replica.host() && group.seedOf(replica) == null;
         if (wasAdded && term == 0) {
             // This replica has never stored a term, so any snapshot is left over from a transfer that a crash
             // interrupted. The leader sends a snapshot again, which needs the disk space.
@@ -70,7 +70,7 @@ final class ReplicaStorage implements GroupStorage {
 
     @Override
     public void onUndecodableData() {
-        host.shapes.onUndecodableData(row.traits().type());
+        host.shapes.onUndecodableData(group.traits().type());
     }
 
     @Override

@@ -5,7 +5,7 @@ import dev.coracle.internal.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.command.CommandSender;
-import dev.coracle.internal.member.MemberThreadsAndListeners;
+import dev.coracle.internal.member.MemberResources;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +21,7 @@ public final class DeclaredGroupCreator {
     private final CommandSender<GroupCatalogueCommand, String> commands;
     private final SupportedGroupTypesQuery types;
     private final InitialReplicaPlacementPlanner assignments;
-    private final MemberThreadsAndListeners resources;
+    private final MemberResources resources;
 
     /**
      * The random seed from which the cluster IDs of new groups are derived. It ensures that groups in different
@@ -40,7 +40,7 @@ public final class DeclaredGroupCreator {
             CommandSender<GroupCatalogueCommand, String> commands,
             SupportedGroupTypesQuery types,
             InitialReplicaPlacementPlanner assignments,
-            MemberThreadsAndListeners resources,
+            MemberResources resources,
             long seed) {
         this.commands = commands;
         this.types = types;
@@ -70,11 +70,12 @@ public final class DeclaredGroupCreator {
                         (first, second) -> first.equals(GroupCatalogue.ACCEPTED) ? second : first);
     }
 
-    private CompletableFuture<String> declare(List<GroupDeclaration> declarations, GroupCreationPlanner drafter) {
+    private CompletableFuture<String> declare(
+            List<GroupDeclaration> declarations, GroupCreationPlanner creationPlanner) {
         GroupDeclarationProposer declarer = new GroupDeclarationProposer(
                 new GroupCatalogueCommand.Declare(declarations, seed),
                 commands,
-                drafter,
+                creationPlanner,
                 resources.worker,
                 resources.timing);
         declarers.add(declarer);

@@ -11,7 +11,7 @@ import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
@@ -43,39 +43,39 @@ public final class GroupCatalogueUpdater {
     private final Supplier<GroupCatalogueState> catalogue;
     private final DeferredRaftNodeReference root;
     private final CommandSender<GroupCatalogueCommand, String> commands;
-    private final HostPlacementInfoCollector survey;
+    private final HostPlacementInfoCollector placementInfo;
     private final World.Worker worker;
     private final RetryAndDeadlineScheduler timer;
-    private final MemberClockAndTimeouts timing;
-    private final GroupCatalogueChangeDelayer hold;
+    private final MemberTiming timing;
+    private final GroupCatalogueChangeDelayer changeDelayer;
 
     GroupCatalogueUpdater(
             Supplier<GroupCatalogueState> catalogue,
             DeferredRaftNodeReference root,
             CommandSender<GroupCatalogueCommand, String> commands,
-            HostPlacementInfoCollector survey,
+            HostPlacementInfoCollector placementInfo,
             World.Worker worker,
             RetryAndDeadlineScheduler timer,
-            MemberClockAndTimeouts timing) {
+            MemberTiming timing) {
         this.catalogue = catalogue;
         this.root = root;
         this.commands = commands;
-        this.survey = survey;
+        this.placementInfo = placementInfo;
         this.worker = worker;
         this.timer = timer;
         this.timing = timing;
-        hold = new GroupCatalogueChangeDelayer(timing, worker);
+        changeDelayer = new GroupCatalogueChangeDelayer(timing, worker);
     }
 
     public GroupCatalogueChangeDelayer hold() {
-        return hold;
+        return changeDelayer;
     }
 
     public GroupCatalogueState state() {
         return catalogue.get();
     }
 
-    public MemberClockAndTimeouts timing() {
+    public MemberTiming timing() {
         return timing;
     }
 
@@ -145,7 +145,7 @@ public final class GroupCatalogueUpdater {
      * {@code reply} fails with a refusal.
      */
     void survey(Reply<?> reply, Consumer<HostZonesAndCapacities> next) {
-        survey.ask(answers -> {
+        placementInfo.ask(answers -> {
             try {
                 next.accept(answers);
             } catch (RuntimeException impossible) {
@@ -159,8 +159,8 @@ public final class GroupCatalogueUpdater {
      * catalogue that includes the change.
      */
     public void change(long deadlineNanos, Decision decision, Reply<GroupCatalogueState> reply) {
-        if (hold.isHeld()) {
-            hold.delay(deadlineNanos, () -> changeNow(deadlineNanos, decision, reply));
+        if (changeDelayer.isHeld()) {
+            changeDelayer.delay(deadlineNanos, () -> changeNow(deadlineNanos, decision, reply));
         } else {
             changeNow(deadlineNanos, decision, reply);
         }

@@ -9,7 +9,7 @@ import dev.coracle.internal.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.command.CommandSender;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -30,9 +30,9 @@ final class GroupDeclarationProposer {
 
     private final GroupCatalogueCommand.Declare command;
     private final CommandSender<GroupCatalogueCommand, String> commands;
-    private final GroupCreationPlanner drafter;
+    private final GroupCreationPlanner creationPlanner;
     private final World.Worker worker;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
     private final CompletableFuture<String> outcome = new CompletableFuture<>();
 
     /**
@@ -61,12 +61,12 @@ final class GroupDeclarationProposer {
     GroupDeclarationProposer(
             GroupCatalogueCommand.Declare command,
             CommandSender<GroupCatalogueCommand, String> commands,
-            GroupCreationPlanner drafter,
+            GroupCreationPlanner creationPlanner,
             World.Worker worker,
-            MemberClockAndTimeouts timing) {
+            MemberTiming timing) {
         this.command = command;
         this.commands = commands;
-        this.drafter = drafter;
+        this.creationPlanner = creationPlanner;
         this.worker = worker;
         this.timing = timing;
     }
@@ -120,7 +120,7 @@ final class GroupDeclarationProposer {
             busy = true;
             round++;
             GroupCatalogueState asked = state;
-            drafter.draft(
+            creationPlanner.draft(
                     asked,
                     new GroupCatalogueCommand.Declare(missing(), command.seed()),
                     draft -> onDraft(asked, draft));

@@ -11,7 +11,7 @@ import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.Membership;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,12 +43,12 @@ public final class HostPlacementInfoCollector {
      */
     private final LongConsumer refineSizes;
 
-    private final ReplicaMoveMonitor watch;
+    private final ReplicaMoveMonitor moveMonitor;
     private final Supplier<Membership> membership;
     private final GroupAddressBook contacts;
     private final Caller caller;
     private final World.Worker worker;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
     private final Duration timeout;
 
     /** The time of the last failed call, for each host that has not responded since. */
@@ -72,16 +72,16 @@ public final class HostPlacementInfoCollector {
             long ownId,
             Supplier<HostPlacementInfo> own,
             LongConsumer refineSizes,
-            ReplicaMoveMonitor watch,
+            ReplicaMoveMonitor moveMonitor,
             Supplier<Membership> membership,
             GroupAddressBook contacts,
             Caller caller,
             World.Worker worker,
-            MemberClockAndTimeouts timing) {
+            MemberTiming timing) {
         this.ownId = ownId;
         this.own = own;
         this.refineSizes = refineSizes;
-        this.watch = watch;
+        this.moveMonitor = moveMonitor;
         this.membership = membership;
         this.contacts = contacts;
         this.caller = caller;
@@ -107,7 +107,7 @@ public final class HostPlacementInfoCollector {
         if (refine) {
             refineSizes.accept(timing.nanoTime() + timing.electionNanos());
         }
-        return own.get().with(Map.copyOf(zones), watch.failures());
+        return own.get().with(Map.copyOf(zones), moveMonitor.failures());
     }
 
     /**

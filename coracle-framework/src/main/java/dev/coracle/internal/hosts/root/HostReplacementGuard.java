@@ -5,7 +5,7 @@ import dev.coracle.internal.base.ProtocolErrorPhrase;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.local.GroupAddressBook;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.status.ReplicaReport;
@@ -36,19 +36,19 @@ final class HostReplacementGuard {
 
     private final Supplier<GroupCatalogueState> catalogue;
     private final Supplier<Membership> membership;
-    private final ReplicaReportCollector survey;
-    private final MemberClockAndTimeouts timing;
+    private final ReplicaReportCollector reportCollector;
+    private final MemberTiming timing;
 
     private volatile @Nullable Refused last;
 
     HostReplacementGuard(
             Supplier<GroupCatalogueState> catalogue,
             Supplier<Membership> membership,
-            ReplicaReportCollector survey,
-            MemberClockAndTimeouts timing) {
+            ReplicaReportCollector reportCollector,
+            MemberTiming timing) {
         this.catalogue = catalogue;
         this.membership = membership;
-        this.survey = survey;
+        this.reportCollector = reportCollector;
         this.timing = timing;
     }
 
@@ -57,31 +57,32 @@ final class HostReplacementGuard {
      * empty string if it may.
      */
     CompletableFuture<String> refusal(long former, long deadlineNanos) {
-        List<GroupMetadata> rows = catalogue.get().groupsOn(former);
+        List<GroupMetadata> groupMetadata = catalogue.get().groupsOn(former);
         List<Long> others = membership.get().table().members().keySet().stream()
                 .filter(id -> id != former)
                 .toList();
         long nanos = Math.max(1, Math.min(GroupAddressBook.TIMEOUT.toNanos(), (deadlineNanos - timing.nanoTime()) / 3));
-        return survey.ask(rows.isEmpty() ? List.of() : others, Duration.ofNanos(nanos))
+        return reportCollector
+                .ask(groupMetadata.isEmpty() ? List.of() : others, Duration.ofNanos(nanos))
                 .thenApply(answers -> {
-                    List<String> groups = rows.stream()
-                            .filter(row -> decidesMajority(former, voters(row, answers), others))
+                    List<String> groups = groupMetadata.stream()
+                            .filter(group -> decidesMajority(former, voters(group, answers), others))
                             .map(GroupMetadata::name)
                             .toList();
                     return groups.isEmpty() ? "" : refuse(former, groups);
                 });
     }
 
-    private static List<Long> voters(GroupMetadata row, ReplicaReportCollector.Answers answers) {
-        return answers.of(row).entrySet().stream()
+    private static List<Long> voters(GroupMetadata group, ReplicaReportCollector.Answers answers) {
+        return answers.of(group).entrySet().stream()
                 // Ignore a replica that does not list itself as a voter. Such a replica is still being moved to its
                 // host, so its list of voters may be the group's initial one.
                 .filter(each -> each.getValue().lastVoters().contains(each.getKey()))
                 .map(Map.Entry::getValue)
                 .max(Comparator.comparingLong(report -> report.status().applied()))
                 .map(ReplicaReport::lastVoters)
-                .orElseGet(() -> row.hosts().stream()
-                        .filter(host -> host != row.target())
+                .orElseGet(() -> group.hosts().stream()
+                        .filter(host -> host != group.target())
                         .toList());
     }
 

@@ -6,7 +6,7 @@ import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.hosts.members.HostedMembershipProtocol;
 import dev.coracle.internal.hosts.members.LeaderRebalanceResultCollector;
 import dev.coracle.internal.member.ProcessWideServices;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
 import java.util.List;
@@ -22,7 +22,7 @@ public final class LeaderBalancer {
     private final Supplier<Membership> hosts;
     private final List<HostedMembershipProtocol> protocols;
     private final ProcessWideServices context;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
 
     /**
      * Creates a host's leader balancer.
@@ -36,7 +36,7 @@ public final class LeaderBalancer {
             Supplier<Membership> hosts,
             List<HostedMembershipProtocol> protocols,
             ProcessWideServices context,
-            MemberClockAndTimeouts timing) {
+            MemberTiming timing) {
         this.host = host;
         this.catalogue = catalogue;
         this.hosts = hosts;

@@ -24,23 +24,32 @@ final class PlacementLogger {
      * on the host that proposed the change, because only that host knows the reason.
      */
     static void onStep(Rearrange.Step step, HostZonesAndCapacities answers, String reason) {
-        GroupMetadata row = step.expected();
+        GroupMetadata group = step.expected();
         List<Long> hosts = step.layout().hosts();
         long target = step.layout().assignment().target();
-        if (target == 0 && row.target() != 0) {
-            LOG.warn("group \"{}\": its move to {} is undone: {}", row.name(), MemberIds.nameOf(row.target()), reason);
-        } else if (target != row.target()) {
-            long bytes = answers.sizeOf(row).bytes();
+        if (target == 0 && group.target() != 0) {
+            LOG.warn(
+                    "group \"{}\": its move to {} is undone: {}",
+                    group.name(),
+                    MemberIds.nameOf(group.target()),
+                    reason);
+        } else if (target != group.target()) {
+            long bytes = answers.sizeOf(group).bytes();
             LOG.info(
                     "group \"{}\": a move{} to {} begins, from the hosts {} to {}: {}",
-                    row.name(),
+                    group.name(),
                     bytes == 0 ? "" : " of " + HostFreeCapacityCalculator.text(bytes),
                     MemberIds.nameOf(target),
-                    row.hosts(),
+                    group.hosts(),
                     hosts,
                     reason);
-        } else if (!hosts.equals(row.hosts(false))) {
-            LOG.info("group \"{}\": its hosts change from {} to {}: {}", row.name(), row.hosts(false), hosts, reason);
+        } else if (!hosts.equals(group.hosts(false))) {
+            LOG.info(
+                    "group \"{}\": its hosts change from {} to {}: {}",
+                    group.name(),
+                    group.hosts(false),
+                    hosts,
+                    reason);
         }
     }
 
@@ -49,39 +58,42 @@ final class PlacementLogger {
      * group's leader calls this for each changed catalogue record. The creation or deletion of a set of shards is
      * logged only once, for the first shard.
      */
-    static void onChange(@Nullable GroupMetadata old, @Nullable GroupMetadata row, Duration ageOfMove) {
-        if (old != null && (row == null || row.id() != old.id()) && isFirst(old)) {
+    static void onChange(@Nullable GroupMetadata old, @Nullable GroupMetadata group, Duration ageOfMove) {
+        if (old != null && (group == null || group.id() != old.id()) && isFirst(old)) {
             LOG.info("{}: deleted on request", nameOfSet(old));
         }
-        if (row == null) {
+        if (group == null) {
             return;
         }
-        if (old == null || old.clusterId() != row.clusterId()) {
-            if (row.isRestored()) {
-                LOG.info("group \"{}\": created on the hosts {} by a restore or a recovery", row.name(), row.hosts());
-            } else if (isFirst(row)) {
+        if (old == null || old.clusterId() != group.clusterId()) {
+            if (group.isRestored()) {
+                LOG.info(
+                        "group \"{}\": created on the hosts {} by a restore or a recovery",
+                        group.name(),
+                        group.hosts());
+            } else if (isFirst(group)) {
                 LOG.info(
                         "{}: created with the type \"{}\" {}",
-                        nameOfSet(row),
-                        row.traits().type(),
-                        row.created() ? "on request" : "as declared");
+                        nameOfSet(group),
+                        group.traits().type(),
+                        group.created() ? "on request" : "as declared");
             }
-        } else if (old.target() != row.target() && row.hosts(false).contains(old.target())) {
+        } else if (old.target() != group.target() && group.hosts(false).contains(old.target())) {
             LOG.info(
                     "group \"{}\": its move to {} has ended after {} ms; its hosts are {}",
-                    row.name(),
+                    group.name(),
                     MemberIds.nameOf(old.target()),
                     ageOfMove.toMillis(),
-                    row.hosts(false));
+                    group.hosts(false));
         }
     }
 
-    private static boolean isFirst(GroupMetadata row) {
-        return GroupNames.numberOf(row.name()) == 0;
+    private static boolean isFirst(GroupMetadata group) {
+        return GroupNames.numberOf(group.name()) == 0;
     }
 
-    private static String nameOfSet(GroupMetadata row) {
-        String set = GroupNames.setOf(row.name());
-        return (set.equals(row.name()) ? "group" : "shards") + " \"" + set + '"';
+    private static String nameOfSet(GroupMetadata group) {
+        String set = GroupNames.setOf(group.name());
+        return (set.equals(group.name()) ? "group" : "shards") + " \"" + set + '"';
     }
 }

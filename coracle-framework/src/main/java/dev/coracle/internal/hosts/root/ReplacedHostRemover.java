@@ -7,7 +7,7 @@ import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.membership.RemoveMemberTask;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.ConfState;
@@ -27,7 +27,7 @@ final class ReplacedHostRemover {
     private final Supplier<GroupCatalogueState> catalogue;
     private final LeaderRequestRouter root;
     private final World.Worker worker;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
     private final CompletableFuture<VoidResult> done = new CompletableFuture<>();
 
     /**
@@ -42,7 +42,7 @@ final class ReplacedHostRemover {
             Supplier<GroupCatalogueState> catalogue,
             LeaderRequestRouter root,
             World.Worker worker,
-            MemberClockAndTimeouts timing) {
+            MemberTiming timing) {
         this.host = host;
         this.replaced = replaced;
         this.membership = membership;

@@ -8,7 +8,7 @@ import dev.coracle.internal.catalogue.ReplicaAssignment;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.GroupAddressBook;
-import dev.coracle.internal.member.MemberThreadsAndListeners;
+import dev.coracle.internal.member.MemberResources;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.status.ReplicaReport;
 import dev.coracle.internal.status.WarningClassifier;
@@ -37,9 +37,9 @@ public final class ReplacementHostReadinessGate {
     private final long replaced;
     private final Supplier<Membership> membership;
     private final ReplicaPlacementCoordinator placement;
-    private final ReplicaReportCollector survey;
+    private final ReplicaReportCollector reportCollector;
     private final DataDirectory directory;
-    private final MemberThreadsAndListeners resources;
+    private final MemberResources resources;
     private final long patienceNanos;
 
     /** The time since which each stuck group has had no working leader, by group ID. */
@@ -56,14 +56,14 @@ public final class ReplacementHostReadinessGate {
             long replaced,
             Supplier<Membership> membership,
             ReplicaPlacementCoordinator placement,
-            ReplicaReportCollector survey,
+            ReplicaReportCollector reportCollector,
             DataDirectory directory,
-            MemberThreadsAndListeners resources,
+            MemberResources resources,
             long patienceNanos) {
         this.replaced = replaced;
         this.membership = membership;
         this.placement = placement;
-        this.survey = survey;
+        this.reportCollector = reportCollector;
         this.directory = directory;
         this.resources = resources;
         this.patienceNanos = patienceNanos;
@@ -81,7 +81,7 @@ public final class ReplacementHostReadinessGate {
     }
 
     private boolean awaitsVote() {
-        return directory.awaitsVote() && !placement.catalogue().hosts().contains(survey.host());
+        return directory.awaitsVote() && !placement.catalogue().hosts().contains(reportCollector.host());
     }
 
     private boolean hasLostHosts() {
@@ -93,7 +93,8 @@ public final class ReplacementHostReadinessGate {
         if (directory.member().state() == ClusterIdentityFile.State.JOINING || awaitsVote()) {
             resources.worker.schedule(this::watch, resources.timing.tickNanos());
         } else if (directory.awaitsCopies() && hasLostHosts()) {
-            var unused = survey.ask(remainingHosts(), GroupAddressBook.TIMEOUT)
+            var unused = reportCollector
+                    .ask(remainingHosts(), GroupAddressBook.TIMEOUT)
                     .thenAccept(answers -> resources.worker.execute(() -> judge(answers)));
         } else if (directory.awaitsCopies()) {
             end();
@@ -112,15 +113,15 @@ public final class ReplacementHostReadinessGate {
         long nowNanos = resources.timing.nanoTime();
         Map<Long, Long> stuck = new HashMap<>();
         List<GroupMetadata> awaited = new ArrayList<>();
-        for (GroupMetadata row : state.groups().values()) {
-            Map<Long, ReplicaReport> reports = answers.of(row);
-            if (!isWhole(row, reports, remaining, state.hosts().size())) {
+        for (GroupMetadata group : state.groups().values()) {
+            Map<Long, ReplicaReport> reports = answers.of(group);
+            if (!isWhole(group, reports, remaining, state.hosts().size())) {
                 if (!hasWorkingLeader(reports)
-                        && row.hosts().stream().filter(remaining::contains).allMatch(answers.hosts()::containsKey)) {
-                    stuck.put(row.id(), stuckNanos.getOrDefault(row.id(), nowNanos));
+                        && group.hosts().stream().filter(remaining::contains).allMatch(answers.hosts()::containsKey)) {
+                    stuck.put(group.id(), stuckNanos.getOrDefault(group.id(), nowNanos));
                 }
-                if (nowNanos - stuck.getOrDefault(row.id(), nowNanos) < patienceNanos) {
-                    awaited.add(row);
+                if (nowNanos - stuck.getOrDefault(group.id(), nowNanos) < patienceNanos) {
+                    awaited.add(group);
                 }
             }
         }
@@ -133,17 +134,17 @@ public final class ReplacementHostReadinessGate {
     }
 
     private static boolean isWhole(
-            GroupMetadata row, Map<Long, ReplicaReport> reports, List<Long> remaining, int votingHosts) {
+            GroupMetadata group, Map<Long, ReplicaReport> reports, List<Long> remaining, int votingHosts) {
         // It is enough to look for lost hosts in the group's metadata. A host stays listed there until the group has
         // completely removed its replica, so no Raft configuration of the group, not even a joint one, depends on an
         // unlisted host.
-        boolean listsLostHost = !remaining.containsAll(row.hosts());
+        boolean listsLostHost = !remaining.containsAll(group.hosts());
         List<List<Long>> views = reports.entrySet().stream()
                 .filter(each -> each.getValue().status().leader() != 0
                         && each.getValue().status().voters().contains(each.getKey()))
                 .map(each -> each.getValue().status().voters())
                 .toList();
-        ReplicaAssignment assignment = row.assignment();
+        ReplicaAssignment assignment = group.assignment();
         if (assignment == null) {
             // This group runs on every host. It removes a lost voter only after every host has become a voter in the
             // group, which never happens if some host lacks the group's type. To avoid waiting forever, also treat the
@@ -156,7 +157,7 @@ public final class ReplacementHostReadinessGate {
         int wanted = Math.min(assignment.replicas(), votingHosts);
         return !listsLostHost
                 && (views.isEmpty()
-                        ? row.target() == 0 && row.staying().size() >= wanted
+                        ? group.target() == 0 && group.staying().size() >= wanted
                         : views.stream().allMatch(voters -> count(voters, remaining) >= wanted));
     }
 
@@ -171,16 +172,16 @@ public final class ReplacementHostReadinessGate {
     }
 
     private void explain(List<GroupMetadata> awaited) {
-        GroupMetadata row =
+        GroupMetadata group =
                 awaited.stream().filter(each -> each.target() != 0).findFirst().orElse(awaited.get(0));
-        String name = '"' + row.name() + '"';
+        String name = '"' + group.name() + '"';
         // Do not change the prefix of this message. The `can-stop` command recognizes the prefix, and then checks each
         // group separately instead of treating the whole host as unready.
         String lack = Phrase.REPLICA.words() + name + ", or one on another host, must first replace a lost one"
                 + (awaited.size() > 1 ? ", as in " + (awaited.size() - 1) + " more groups" : "") + ": ";
         String otherwise = "`cluster groups` and `cluster placement` show what it waits for";
-        if (row.target() != 0) {
-            waitFor(lack + MemberIds.nameOf(row.target()) + " is receiving it");
+        if (group.target() != 0) {
+            waitFor(lack + MemberIds.nameOf(group.target()) + " is receiving it");
         } else {
             if (!reason.startsWith(lack)) {
                 reason = lack + otherwise;

@@ -15,7 +15,7 @@ import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import dev.coracle.internal.hosts.planner.PlacementPlanner;
 import dev.coracle.internal.hosts.planner.PlacementStatusBuilder;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
 import java.time.Duration;
@@ -52,13 +52,13 @@ public final class ReplicaMoveCoordinator {
     private final Supplier<GroupCatalogueState> catalogue;
     private final DeferredRaftNodeReference root;
     private final CommandSender<GroupCatalogueCommand, String> commands;
-    private final HostPlacementInfoCollector survey;
-    private final GroupCatalogueUpdater editor;
+    private final HostPlacementInfoCollector placementInfo;
+    private final GroupCatalogueUpdater updater;
     private final Supplier<Membership> hosts;
     private final World.Worker worker;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
 
-    private final ReplicaMoveMonitor watch;
+    private final ReplicaMoveMonitor moveMonitor;
 
     /**
      * Whether this host's settings call for placement planning. True if they use availability zones, or if a group type
@@ -90,22 +90,22 @@ public final class ReplicaMoveCoordinator {
             Supplier<GroupCatalogueState> catalogue,
             DeferredRaftNodeReference root,
             CommandSender<GroupCatalogueCommand, String> commands,
-            HostPlacementInfoCollector survey,
-            GroupCatalogueUpdater editor,
+            HostPlacementInfoCollector placementInfo,
+            GroupCatalogueUpdater updater,
             Supplier<Membership> hosts,
             World.Worker worker,
-            MemberClockAndTimeouts timing,
-            ReplicaMoveMonitor watch,
+            MemberTiming timing,
+            ReplicaMoveMonitor moveMonitor,
             boolean isConfigured) {
         this.catalogue = catalogue;
         this.root = root;
         this.commands = commands;
-        this.survey = survey;
-        this.editor = editor;
+        this.placementInfo = placementInfo;
+        this.updater = updater;
         this.hosts = hosts;
         this.worker = worker;
         this.timing = timing;
-        this.watch = watch;
+        this.moveMonitor = moveMonitor;
         this.isConfigured = isConfigured;
     }
 
@@ -125,9 +125,9 @@ public final class ReplicaMoveCoordinator {
         for (String name : state.groups().changedSince(before.groups())) {
             GroupMetadata old = before.group(name);
             if (last != null && root.leader() == root.id()) {
-                PlacementLogger.onChange(old, state.group(name), old == null ? Duration.ZERO : watch.ageOf(old));
+                PlacementLogger.onChange(old, state.group(name), old == null ? Duration.ZERO : moveMonitor.ageOf(old));
             }
-            watch.onChange(old, state.group(name));
+            moveMonitor.onChange(old, state.group(name));
         }
         if (!before.paused()) {
             pausedNanos = timing.nanoTime();
@@ -148,9 +148,9 @@ public final class ReplicaMoveCoordinator {
         } else if (started && root.leader() == root.id()) {
             busy = true;
             outdated = false;
-            survey.ask(lacksHeap, this::plan);
+            placementInfo.ask(lacksHeap, this::plan);
         } else {
-            watch.renewPatience();
+            moveMonitor.renewPatience();
             lacksHeap = false;
             warnings = List.of();
         }
@@ -159,7 +159,7 @@ public final class ReplicaMoveCoordinator {
     private void plan(HostZonesAndCapacities answers) {
         try {
             GroupCatalogueState state = catalogue.get();
-            begin(overview(state, answers, watch.judge(state, answers)));
+            begin(overview(state, answers, moveMonitor.judge(state, answers)));
         } catch (RuntimeException e) {
             // Report an exception from the planner as a warning, instead of letting it stop this host. The next leader
             // of the root group would hit the same bug and stop too, and so on.
@@ -180,7 +180,7 @@ public final class ReplicaMoveCoordinator {
         if (!orphans.isEmpty()) {
             commands.proposeOwn(
                     new Dropped(orphans), ReplyCallbackFactory.of(result -> endRound(), failure -> endRound()));
-        } else if (steps.isEmpty() || editor.hold().isHeld()) {
+        } else if (steps.isEmpty() || updater.hold().isHeld()) {
             endRound();
         } else {
             // Do not retry on failure: the next round plans again anyway.
@@ -229,9 +229,10 @@ public final class ReplicaMoveCoordinator {
         worker.execute(() -> {
             for (Rearrange.Step step : overview.plan().due()) {
                 String name = step.expected().name();
-                GroupMetadata row = catalogue.get().group(name);
+                GroupMetadata group = catalogue.get().group(name);
                 if (tookAll
-                        || (row != null && row.hosts(false).equals(step.layout().hosts()))) {
+                        || (group != null
+                                && group.hosts(false).equals(step.layout().hosts()))) {
                     PlacementLogger.onStep(
                             step,
                             overview.survey(),
@@ -268,11 +269,11 @@ public final class ReplicaMoveCoordinator {
             reply.failed(root.notRunning());
             return;
         }
-        Consumer<List<String>> ask = doubts -> editor.survey(
+        Consumer<List<String>> ask = doubts -> updater.survey(
                 reply,
                 answers ->
-                        reply.done(overview(catalogue.get(), answers, Map.of()).status(doubts, watch::ageOf)));
-        editor.catchUp(
+                        reply.done(overview(catalogue.get(), answers, Map.of()).status(doubts, moveMonitor::ageOf)));
+        updater.catchUp(
                 timing.nanoTime() + Math.min(timing.requestNanos() / 4, MAX_CATCH_UP_NANOS),
                 ReplyCallbackFactory.of(
                         state -> ask.accept(List.of()),

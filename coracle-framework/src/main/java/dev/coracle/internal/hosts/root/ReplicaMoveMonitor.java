@@ -87,28 +87,28 @@ final class ReplicaMoveMonitor {
 
     /**
      * Starts or stops monitoring a group's replica move when the group's metadata changes from {@code old} to
-     * {@code row}. Called on every host.
+     * {@code group}. Called on every host.
      */
-    synchronized void onChange(@Nullable GroupMetadata old, @Nullable GroupMetadata row) {
+    synchronized void onChange(@Nullable GroupMetadata old, @Nullable GroupMetadata group) {
         long nowNanos = nanoTime.getAsLong();
-        if (old != null && (row == null || row.id() != old.id())) {
+        if (old != null && (group == null || group.id() != old.id())) {
             moves.remove(old.id());
             remembered.removeIf(each -> each.group() == old.id());
         }
-        if (row != null) {
-            ReplicaMetadata target = row.replicaOn(row.target());
-            Move last = moves.remove(row.id());
+        if (group != null) {
+            ReplicaMetadata target = group.replicaOn(group.target());
+            Move last = moves.remove(group.id());
             if (target != null) {
-                moves.put(row.id(), last != null && last.target.equals(target) ? last : new Move(target, nowNanos));
-            } else if (last != null && row.replicas().contains(last.target)) {
-                remembered.removeIf(each -> each.group() == row.id()
+                moves.put(group.id(), last != null && last.target.equals(target) ? last : new Move(target, nowNanos));
+            } else if (last != null && group.replicas().contains(last.target)) {
+                remembered.removeIf(each -> each.group() == group.id()
                         && (each.host() == last.target.host() || nowNanos - each.untilNanos() >= 0));
             }
         }
     }
 
-    synchronized Duration ageOf(GroupMetadata row) {
-        Move move = moves.get(row.id());
+    synchronized Duration ageOf(GroupMetadata group) {
+        Move move = moves.get(group.id());
         return move == null ? Duration.ZERO : Duration.ofNanos(nanoTime.getAsLong() - move.beganNanos);
     }
 
@@ -132,68 +132,69 @@ final class ReplicaMoveMonitor {
     synchronized Map<Long, String> judge(GroupCatalogueState state, HostZonesAndCapacities answers) {
         Map<GroupMetadata, Move> moving = new LinkedHashMap<>();
         Set<Long> busyHosts = new HashSet<>();
-        for (GroupMetadata row : state.groups().values()) {
-            Move move = moves.get(row.id());
-            if (move != null && move.target.equals(row.replicaOn(row.target()))) {
-                moving.put(row, move);
-                HostResourceReport.Arrival arrival = answers.arrivalOf(row);
+        for (GroupMetadata group : state.groups().values()) {
+            Move move = moves.get(group.id());
+            if (move != null && move.target.equals(group.replicaOn(group.target()))) {
+                moving.put(group, move);
+                HostResourceReport.Arrival arrival = answers.arrivalOf(group);
                 if (arrival != null && arrival.progress() != move.progress) {
                     move.progress = arrival.progress();
                     move.advancedNanos = nanoTime.getAsLong();
-                    busyHosts.addAll(List.of(row.target(), answers.leaderOf(row)));
+                    busyHosts.addAll(List.of(group.target(), answers.leaderOf(group)));
                 }
             }
         }
         Map<Long, String> failed = new HashMap<>();
-        moving.forEach((row, move) -> {
-            String failure = failureOf(row, move, answers, busyHosts);
-            HostResourceReport.Arrival arrival = answers.arrivalOf(row);
-            boolean mayUndo =
-                    !state.paused() || answers.missesCopy(row, state.hosts()) || (arrival != null && arrival.givenUp());
+        moving.forEach((group, move) -> {
+            String failure = failureOf(group, move, answers, busyHosts);
+            HostResourceReport.Arrival arrival = answers.arrivalOf(group);
+            boolean mayUndo = !state.paused()
+                    || answers.missesCopy(group, state.hosts())
+                    || (arrival != null && arrival.givenUp());
             if (move.failure == null && failure != null && mayUndo) {
                 move.failure = failure;
                 // If the target host is reachable, forbid moving this group to it for a while. That is unnecessary for
                 // an unreachable host: the planner skips it anyway, and may use it as soon as it is back.
-                if (answers.answers(row.target())) {
-                    remember(row, failure, BARRED_TIMEOUTS * (1L + failuresOf(row)));
+                if (answers.answers(group.target())) {
+                    remember(group, failure, BARRED_TIMEOUTS * (1L + failuresOf(group)));
                 }
             }
             if (move.failure != null) {
-                failed.put(row.id(), move.failure);
+                failed.put(group.id(), move.failure);
             }
         });
         return failed;
     }
 
     private @Nullable String failureOf(
-            GroupMetadata row, Move move, HostZonesAndCapacities answers, Set<Long> busyHosts) {
+            GroupMetadata group, Move move, HostZonesAndCapacities answers, Set<Long> busyHosts) {
         long nowNanos = nanoTime.getAsLong();
         long patienceNanos = PATIENCE_TIMEOUTS * electionNanos;
-        HostResourceReport.Arrival arrival = answers.arrivalOf(row);
-        String trouble = answers.troubleOfMove(row);
+        HostResourceReport.Arrival arrival = answers.arrivalOf(group);
+        String trouble = answers.troubleOfMove(group);
         if (trouble == null) {
             move.untroubledNanos = nowNanos;
         } else if (nowNanos - move.untroubledNanos >= patienceNanos || (arrival != null && arrival.givenUp())) {
             return trouble;
         }
-        long leader = answers.leaderOf(row);
+        long leader = answers.leaderOf(group);
         // Restart the stall timer if the move has no progress report, the group has no leader, or the snapshot transfer
         // may be queued behind another one from the same leader or to the same target.
         if (arrival == null
                 || leader == 0
                 || (arrival.bytes() == 0
                         && arrival.failure().isEmpty()
-                        && (busyHosts.contains(leader) || busyHosts.contains(row.target())))) {
+                        && (busyHosts.contains(leader) || busyHosts.contains(group.target())))) {
             move.advancedNanos = nowNanos;
             return null;
         }
         if (arrival.failure().isEmpty()) {
-            patienceNanos += answers.sizeOf(row).bytes() * QUIET_NANOS_PER_BYTE;
+            patienceNanos += answers.sizeOf(group).bytes() * QUIET_NANOS_PER_BYTE;
         }
         // The timeout doubles with each earlier failed move of this group, so that a slow but working move eventually
         // gets enough time.
         long quietNanos = nowNanos - move.advancedNanos;
-        return quietNanos >> Math.min(failuresOf(row), MAX_DOUBLINGS) < patienceNanos
+        return quietNanos >> Math.min(failuresOf(group), MAX_DOUBLINGS) < patienceNanos
                 ? null
                 : "it has made no progress for " + TimeUnit.NANOSECONDS.toSeconds(quietNanos) + " s, at "
                         + HostFreeCapacityCalculator.text(arrival.bytes())
@@ -201,8 +202,8 @@ final class ReplicaMoveMonitor {
     }
 
     /** Records a move that an operator has canceled, so that the planner does not start it again soon. */
-    synchronized void onCancel(GroupMetadata row, String reason) {
-        remember(row, reason, MAX_BARRED_TIMEOUTS);
+    synchronized void onCancel(GroupMetadata group, String reason) {
+        remember(group, reason, MAX_BARRED_TIMEOUTS);
     }
 
     synchronized List<FailedReplicaMove> failures() {
@@ -213,23 +214,23 @@ final class ReplicaMoveMonitor {
                 .toList();
     }
 
-    private int failuresOf(GroupMetadata row) {
+    private int failuresOf(GroupMetadata group) {
         return remembered.stream()
-                .filter(each -> each.group() == row.id())
+                .filter(each -> each.group() == group.id())
                 .mapToInt(Remembered::count)
                 .max()
                 .orElse(0);
     }
 
-    private void remember(GroupMetadata row, String reason, long timeouts) {
-        int count = failuresOf(row) + 1;
-        remembered.removeIf(each -> each.group() == row.id() && each.host() == row.target());
+    private void remember(GroupMetadata group, String reason, long timeouts) {
+        int count = failuresOf(group) + 1;
+        remembered.removeIf(each -> each.group() == group.id() && each.host() == group.target());
         if (remembered.size() == MAX_REMEMBERED) {
             remembered.remove(0);
         }
         remembered.add(new Remembered(
-                row.id(),
-                row.target(),
+                group.id(),
+                group.target(),
                 reason.substring(0, Math.min(reason.length(), MAX_REASON_CHARS)),
                 nanoTime.getAsLong() + Math.min(timeouts, MAX_BARRED_TIMEOUTS) * electionNanos,
                 count));

@@ -11,7 +11,7 @@ import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import dev.coracle.internal.hosts.planner.PlacementPlanner;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.Reply;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -27,26 +27,27 @@ public final class ReplicaMoveRequestHandler {
     private static final String CANCELLED = "an operator has cancelled it";
 
     private final CommandSender<GroupCatalogueCommand, String> commands;
-    private final GroupCatalogueUpdater editor;
-    private final HostPlacementInfoCollector survey;
-    private final ReplicaMoveMonitor watch;
-    private final MemberClockAndTimeouts timing;
+    private final GroupCatalogueUpdater updater;
+    private final HostPlacementInfoCollector placementInfo;
+    private final ReplicaMoveMonitor moveMonitor;
+    private final MemberTiming timing;
 
     ReplicaMoveRequestHandler(
             CommandSender<GroupCatalogueCommand, String> commands,
-            GroupCatalogueUpdater editor,
-            HostPlacementInfoCollector survey,
-            ReplicaMoveMonitor watch) {
+            GroupCatalogueUpdater updater,
+            HostPlacementInfoCollector placementInfo,
+            ReplicaMoveMonitor moveMonitor) {
         this.commands = commands;
-        this.editor = editor;
-        this.survey = survey;
-        this.watch = watch;
-        timing = editor.timing();
+        this.updater = updater;
+        this.placementInfo = placementInfo;
+        this.moveMonitor = moveMonitor;
+        timing = updater.timing();
     }
 
     /** Starts to move a group's replica between two hosts, and replies once the move has begun. */
     public void move(String group, long from, long to, Reply<VoidResult> reply) {
-        rearrange(group, (planner, row) -> planner.move(row, from, to), "an operator has asked for it", reply);
+        rearrange(
+                group, (planner, metadata) -> planner.move(metadata, from, to), "an operator has asked for it", reply);
     }
 
     /**
@@ -56,9 +57,9 @@ public final class ReplicaMoveRequestHandler {
     public void cancel(String group, Reply<VoidResult> reply) {
         rearrange(
                 group,
-                (planner, row) -> {
-                    Rearrange.Step step = planner.cancel(row);
-                    watch.onCancel(row, CANCELLED);
+                (planner, metadata) -> {
+                    Rearrange.Step step = planner.cancel(metadata);
+                    moveMonitor.onCancel(metadata, CANCELLED);
                     return step;
                 },
                 CANCELLED,
@@ -67,7 +68,7 @@ public final class ReplicaMoveRequestHandler {
 
     /** Pauses or resumes automatic replica moves. */
     public void setPaused(boolean paused, Reply<VoidResult> reply) {
-        editor.catchUp(timing.nanoTime() + timing.requestNanos() / 2, ReplyCallbackFactory.onDone(reply, state -> {
+        updater.catchUp(timing.nanoTime() + timing.requestNanos() / 2, ReplyCallbackFactory.onDone(reply, state -> {
             if (state.paused() == paused) {
                 reply.done(VoidResult.DONE);
             } else {
@@ -81,11 +82,11 @@ public final class ReplicaMoveRequestHandler {
      * {@code caller}, which prevents the demotion of those hosts.
      */
     void checkDrain(List<Long> drained, List<Long> voters, long deadlineNanos, Reply<VoidResult> caller) {
-        Reply<VoidResult> reply = editor.bounded(deadlineNanos, caller);
-        editor.schedule(
-                () -> plan(() -> editor.state().withHosts(voters), reply, (planner, answers) -> {
+        Reply<VoidResult> reply = updater.bounded(deadlineNanos, caller);
+        updater.schedule(
+                () -> plan(() -> updater.state().withHosts(voters), reply, (planner, answers) -> {
                     for (long id : drained) {
-                        if (editor.state().paused() && answers.answers(id)) {
+                        if (updater.state().paused() && answers.answers(id)) {
                             throw new IllegalArgumentException("moves are paused, so " + MemberIds.nameOf(id)
                                     + " cannot give up its replicas; resume them first");
                         }
@@ -102,14 +103,14 @@ public final class ReplicaMoveRequestHandler {
             String reason,
             Reply<VoidResult> reply) {
         BiConsumer<PlacementPlanner, HostZonesAndCapacities> decide = (planner, answers) -> {
-            Rearrange.Step step = decision.apply(planner, editor.state().require(group));
+            Rearrange.Step step = decision.apply(planner, updater.state().require(group));
             propose(new Rearrange(List.of(step)), () -> PlacementLogger.onStep(step, answers, reason), reply);
         };
-        Runnable begin = () -> editor.catchUp(
+        Runnable begin = () -> updater.catchUp(
                 timing.nanoTime() + timing.requestNanos() / 4,
-                ReplyCallbackFactory.onDone(reply, current -> plan(editor::state, reply, decide)));
-        if (editor.hold().isHeld()) {
-            editor.hold().delay(timing.requestDeadlineNanos(), begin);
+                ReplyCallbackFactory.onDone(reply, current -> plan(updater::state, reply, decide)));
+        if (updater.hold().isHeld()) {
+            updater.hold().delay(timing.requestDeadlineNanos(), begin);
         } else {
             begin.run();
         }
@@ -138,13 +139,13 @@ public final class ReplicaMoveRequestHandler {
             long retryUntilNanos,
             Reply<?> reply,
             BiConsumer<PlacementPlanner, HostZonesAndCapacities> decide) {
-        survey.ask(refine, answers -> {
+        placementInfo.ask(refine, answers -> {
             PlacementPlanner planner = new PlacementPlanner(state.get(), answers);
             try {
                 decide.accept(planner, answers);
             } catch (RuntimeException impossible) {
                 if (planner.lacksHeap() && timing.nanoTime() - retryUntilNanos < 0) {
-                    editor.schedule(() -> plan(state, true, retryUntilNanos, reply, decide), timing.tickNanos());
+                    updater.schedule(() -> plan(state, true, retryUntilNanos, reply, decide), timing.tickNanos());
                 } else {
                     reply.failed(ReplyCallbackFactory.refused(String.valueOf(impossible.getMessage())));
                 }

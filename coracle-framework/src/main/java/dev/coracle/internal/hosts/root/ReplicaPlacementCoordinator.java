@@ -12,7 +12,7 @@ import dev.coracle.internal.hosts.members.HostedMembershipProtocol;
 import dev.coracle.internal.hosts.members.ReplicaChangeReporter;
 import dev.coracle.internal.hosts.planner.HostPlacementInfo;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
-import dev.coracle.internal.member.MemberThreadsAndListeners;
+import dev.coracle.internal.member.MemberResources;
 import dev.coracle.internal.member.ProcessWideServices;
 import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.request.LeaderRequestRouter;
@@ -37,14 +37,14 @@ import org.jspecify.annotations.Nullable;
 public final class ReplicaPlacementCoordinator {
     private final GroupCatalogue catalogue;
     private final DeferredRaftNodeReference root;
-    private final MemberThreadsAndListeners resources;
+    private final MemberResources resources;
     private final ReplicaChangeReporter reports;
     private final ReplicaMoveCoordinator mover;
     private final ReplicaMoveRequestHandler requests;
-    private final HostPlacementInfoCollector survey;
-    private final GroupCatalogueUpdater editor;
+    private final HostPlacementInfoCollector placementInfo;
+    private final GroupCatalogueUpdater updater;
     private final Supplier<Membership> hosts;
-    private final ReplacedHostRemover succession;
+    private final ReplacedHostRemover hostRemover;
     private final HostReplacementGuard joinGuard;
     private final LeaderRequestRouter route;
     private final DeclaredGroupCreator declarers;
@@ -72,7 +72,7 @@ public final class ReplicaPlacementCoordinator {
     public ReplicaPlacementCoordinator(
             GroupCatalogue catalogue,
             RaftMemberComponents<GroupCatalogueCommand, String, ?> root,
-            MemberThreadsAndListeners resources,
+            MemberResources resources,
             Map<String, Integer> replicas,
             boolean usesZones,
             Supplier<HostPlacementInfo> profile,
@@ -89,38 +89,45 @@ public final class ReplicaPlacementCoordinator {
         hosts = root.replica()::membership;
         ProcessWideServices context = root.context();
         isRestored = ClusterIds.isRestored(context.identity().clusterId());
-        ReplicaMoveMonitor watch = new ReplicaMoveMonitor(resources.timing::nanoTime, resources.timing.electionNanos());
-        survey = new HostPlacementInfoCollector(
+        ReplicaMoveMonitor moveMonitor =
+                new ReplicaMoveMonitor(resources.timing::nanoTime, resources.timing.electionNanos());
+        placementInfo = new HostPlacementInfoCollector(
                 id,
                 profile,
                 refineSizes,
-                watch,
+                moveMonitor,
                 hosts,
                 context.contacts(),
                 context.caller(),
                 resources.worker,
                 resources.timing);
-        editor = new GroupCatalogueUpdater(
-                catalogue::state, this.root, commands, survey, resources.worker, resources.timer, resources.timing);
+        updater = new GroupCatalogueUpdater(
+                catalogue::state,
+                this.root,
+                commands,
+                placementInfo,
+                resources.worker,
+                resources.timer,
+                resources.timing);
         mover = new ReplicaMoveCoordinator(
                 catalogue::state,
                 this.root,
                 commands,
-                survey,
-                editor,
+                placementInfo,
+                updater,
                 hosts,
                 resources.worker,
                 resources.timing,
-                watch,
+                moveMonitor,
                 usesZones || !replicas.isEmpty());
-        requests = new ReplicaMoveRequestHandler(commands, editor, survey, watch);
+        requests = new ReplicaMoveRequestHandler(commands, updater, placementInfo, moveMonitor);
         route = root.route();
-        succession = succession(id, root.settings().replaces);
+        hostRemover = succession(id, root.settings().replaces);
         joinGuard = new HostReplacementGuard(catalogue::state, hosts, replicaSurvey, resources.timing);
         declarers = new DeclaredGroupCreator(
                 commands,
                 types,
-                new InitialReplicaPlacementPlanner(survey, replicas),
+                new InitialReplicaPlacementPlanner(placementInfo, replicas),
                 resources,
                 context.random().nextLong());
         balancer = new LeaderBalancer(id, catalogue, hosts, protocols, context, resources.timing);
@@ -144,7 +151,7 @@ public final class ReplicaPlacementCoordinator {
                     mover.onState(last, current, isUrgent);
                 })
                 .start(Objects.requireNonNull(root.get()), resources.timing.clock());
-        resources.worker.execute(succession::watch);
+        resources.worker.execute(hostRemover::watch);
     }
 
     private static boolean concernsMoves(GroupCatalogueState before, GroupCatalogueState after) {
@@ -155,7 +162,7 @@ public final class ReplicaPlacementCoordinator {
     }
 
     public GroupCatalogueUpdater editor() {
-        return editor;
+        return updater;
     }
 
     /**
@@ -182,7 +189,7 @@ public final class ReplicaPlacementCoordinator {
     }
 
     public HostPlacementInfoCollector survey() {
-        return survey;
+        return placementInfo;
     }
 
     public ReplicaMoveCoordinator mover() {
@@ -194,7 +201,7 @@ public final class ReplicaPlacementCoordinator {
      * cluster.
      */
     public CompletableFuture<VoidResult> replacedHostRemoved() {
-        return succession.done();
+        return hostRemover.done();
     }
 
     /**
@@ -216,9 +223,9 @@ public final class ReplicaPlacementCoordinator {
     }
 
     private void update(HostedMembershipProtocol protocol) {
-        GroupMetadata row = state == null ? null : state.group(protocol.row().name());
-        if (row != null && row.clusterId() == protocol.row().clusterId()) {
-            protocol.onRow(row);
+        GroupMetadata group = state == null ? null : state.group(protocol.row().name());
+        if (group != null && group.clusterId() == protocol.row().clusterId()) {
+            protocol.onRow(group);
         }
     }
 
@@ -237,7 +244,7 @@ public final class ReplicaPlacementCoordinator {
                 // Warn only about groups that run on every host. For the other groups, a replica on this non-voting
                 // host may simply be in the middle of a move, so their warnings are left to ReplicaMoveCoordinator.
                 List<GroupMetadata> groups = catalogue.state().groupsOn(learner).stream()
-                        .filter(row -> row.assignment() == null)
+                        .filter(group -> group.assignment() == null)
                         .toList();
                 if (!groups.isEmpty()) {
                     warnings.add(RootGroupMembershipPolicy.notReleased(learner, groups)
@@ -258,8 +265,8 @@ public final class ReplicaPlacementCoordinator {
     }
 
     /** Returns the policy that a hosted group's leader applies to changes of the group's membership. */
-    public MembershipChangePolicy rules(GroupMetadata row) {
-        return new HostedMembershipPolicy(catalogue, row.name(), row.clusterId());
+    public MembershipChangePolicy rules(GroupMetadata group) {
+        return new HostedMembershipPolicy(catalogue, group.name(), group.clusterId());
     }
 
     /**
@@ -267,9 +274,9 @@ public final class ReplicaPlacementCoordinator {
      * object is notified of catalogue changes until the replica stops.
      */
     public HostedMembershipProtocol protocol(
-            GroupMetadata row, RaftMemberComponents<?, ?, ?> group, MemberThreadsAndListeners groupResources) {
+            GroupMetadata metadata, RaftMemberComponents<?, ?, ?> group, MemberResources groupResources) {
         HostedMembershipProtocol protocol = new HostedMembershipProtocol(
-                row,
+                metadata,
                 group.node(),
                 group.replica(),
                 group::taskContext,

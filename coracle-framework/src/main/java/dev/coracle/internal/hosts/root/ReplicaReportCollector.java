@@ -3,7 +3,7 @@ package dev.coracle.internal.hosts.root;
 import dev.coracle.Caller;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.local.GroupAddressBook;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.status.HostStatusRpc;
 import dev.coracle.internal.status.ReplicaReport;
 import java.time.Duration;
@@ -27,16 +27,16 @@ public record ReplicaReportCollector(
         LongFunction<CompletableFuture<List<ReplicaReport>>> own,
         GroupAddressBook contacts,
         Caller caller,
-        MemberClockAndTimeouts timing) {
+        MemberTiming timing) {
 
     /** The reports of the hosts that responded, by host ID and then by the group's cluster ID. */
     public record Answers(Map<Long, Map<Long, ReplicaReport>> hosts) {
 
         /** Returns the reports for one group, by host ID. */
-        public Map<Long, ReplicaReport> of(GroupMetadata row) {
+        public Map<Long, ReplicaReport> of(GroupMetadata group) {
             Map<Long, ReplicaReport> found = new TreeMap<>();
             hosts.forEach((id, reports) ->
-                    Optional.ofNullable(reports.get(row.clusterId())).ifPresent(report -> found.put(id, report)));
+                    Optional.ofNullable(reports.get(group.clusterId())).ifPresent(report -> found.put(id, report)));
             return found;
         }
     }

@@ -92,10 +92,10 @@ public final class RootGroupMembershipPolicy extends ReservedIdMembershipPolicy 
     public @Nullable String releaseRefusal(List<Long> ids, List<Long> remainingVoters) {
         GroupCatalogueState state = catalogue.state();
         for (long id : ids) {
-            for (GroupMetadata row : state.groupsOn(id)) {
-                ReplicaAssignment assignment = row.assignment();
+            for (GroupMetadata group : state.groupsOn(id)) {
+                ReplicaAssignment assignment = group.assignment();
                 if (assignment != null && assignment.replicas() > remainingVoters.size()) {
-                    return "\"" + row.name() + "\" needs " + assignment.replicas() + " hosts, and without "
+                    return "\"" + group.name() + "\" needs " + assignment.replicas() + " hosts, and without "
                             + MemberIds.nameOf(id) + " there would be " + remainingVoters.size()
                             + ". Add a host first, or give its type fewer replicas. If the host's files are gone, remove it as lost";
                 }
@@ -107,7 +107,7 @@ public final class RootGroupMembershipPolicy extends ReservedIdMembershipPolicy 
     @Override
     public void checkRelease(List<Long> ids, List<Long> remainingVoters, long deadlineNanos, Reply<VoidResult> reply) {
         List<Long> drained = ids.stream()
-                .filter(id -> catalogue.state().groupsOn(id).stream().anyMatch(row -> row.assignment() != null))
+                .filter(id -> catalogue.state().groupsOn(id).stream().anyMatch(group -> group.assignment() != null))
                 .toList();
         if (drained.isEmpty()) {
             reply.done(VoidResult.DONE);

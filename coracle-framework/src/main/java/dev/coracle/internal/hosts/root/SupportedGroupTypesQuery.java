@@ -7,7 +7,7 @@ import dev.coracle.internal.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.local.GroupAddressBook;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.status.HostStatusRpc;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -58,7 +58,7 @@ public final class SupportedGroupTypesQuery implements GroupCreationPlanner {
     private final Duration timeout;
 
     SupportedGroupTypesQuery(
-            long host, GroupAddressBook contacts, Caller caller, World.Worker worker, MemberClockAndTimeouts timing) {
+            long host, GroupAddressBook contacts, Caller caller, World.Worker worker, MemberTiming timing) {
         this.host = host;
         this.contacts = contacts;
         this.caller = caller;

@@ -33,24 +33,19 @@ class CallFormatsTest {
         List<String> lines = List.of(
                 line(
                         "deletion",
-                        OutboxAndTimerReportCodec.encode(
-                                new DeletionReport(true, Map.of("a", status), Map.of("b", "silent")))),
-                line("gaps", OutboxAndTimerReportCodec.encode(new GapReport(gaps, Map.of("b", "silent"), true))),
+                        EffectReportCodec.encode(new DeletionReport(true, Map.of("a", status), Map.of("b", "silent")))),
+                line("gaps", EffectReportCodec.encode(new GapReport(gaps, Map.of("b", "silent"), true))),
                 line(
                         "positions",
                         exchange(
-                                OutboxAndTimerQueryTask.positionsOf("a"),
+                                EffectQueryTask.positionsOf("a"),
                                 new MessageDeliveryPositions(7, Map.of("b", ID), Map.of(8L, ID)))),
-                line("receipt", exchange(OutboxAndTimerQueryTask.receiptFor("b", 7), new DeliveryReceipt(ID, 5))),
-                line(
-                        "count",
-                        exchange(
-                                new OutboxAndTimerQueryTask<>(OutboxAndTimerQueryTask.EVENT_COUNT, "topic", ID, null),
-                                3L)),
+                line("receipt", exchange(EffectQueryTask.receiptFor("b", 7), new DeliveryReceipt(ID, 5))),
+                line("count", exchange(new EffectQueryTask<>(EffectQueryTask.EVENT_COUNT, "topic", ID, null), 3L)),
                 line(
                         "timers",
                         exchange(
-                                new OutboxAndTimerQueryTask<>(OutboxAndTimerQueryTask.TIMERS, "", ID, null),
+                                new EffectQueryTask<>(EffectQueryTask.TIMERS, "", ID, null),
                                 List.of(new PendingTimer("t", Instant.ofEpochMilli(6), ID)))));
 
         assertThat(lines).isEqualTo(Files.readAllLines(Path.of("src/test/resources/effect-calls.txt")));
@@ -62,15 +57,14 @@ class CallFormatsTest {
                 true, false, List.of(), 1, Duration.ZERO, 2, 3, List.of(), false, true, 4, List.of(), 5, 6);
         byte[] fixture = Files.readAllBytes(Path.of("src/test/resources/effects-status-parked"));
         ByteWriter out = new ByteWriter();
-        OutboxAndTimerReportCodec.write(status, out);
+        EffectReportCodec.write(status, out);
 
         assertThat(out.toByteArray()).isEqualTo(fixture);
-        assertThat(OutboxAndTimerReportCodec.readStatus(new ByteReader(fixture)))
-                .isEqualTo(status);
+        assertThat(EffectReportCodec.readStatus(new ByteReader(fixture))).isEqualTo(status);
     }
 
     /** A request, followed by its answer. */
-    private static <T> byte[] exchange(OutboxAndTimerQueryTask<T> task, T answer) {
+    private static <T> byte[] exchange(EffectQueryTask<T> task, T answer) {
         ByteWriter out = new ByteWriter();
         task.write(out);
         task.writeResult(answer, out);

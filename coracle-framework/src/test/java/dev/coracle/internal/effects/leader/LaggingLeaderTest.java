@@ -15,8 +15,8 @@ import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
-import dev.coracle.internal.effects.state.OutboxAndTimerEntryApplier;
-import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
+import dev.coracle.internal.effects.state.EffectEntryApplier;
+import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.effects.state.OutboxQueueId;
 import dev.coracle.internal.effects.state.RecipientNameBinding;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -45,7 +45,7 @@ class LaggingLeaderTest {
             });
     private final GroupCatalogue catalogue = new GroupCatalogue();
     private final List<Object> outcomes = new ArrayList<>();
-    private OutboxAndTimerEntryApplier<String, Long> rules = newRules();
+    private EffectEntryApplier<String, Long> rules = newRules();
     private RecipientNameBinding binding;
     private long index;
 
@@ -82,8 +82,8 @@ class LaggingLeaderTest {
         catalogue.apply(new GroupCatalogueCommand.Declare(
                 List.of(new GroupDeclaration("b", 0, new ImmutableGroupProperties("type", "", false), 0)), 7));
         binding = new RecipientNameBinding(CLUSTER, catalogue.state().first("b").id(), CLUSTER);
-        log(new OutboxAndTimerLogEntry.Begin(1, "a", true, CLUSTER));
-        log(new OutboxAndTimerLogEntry.Bind("b", 0, binding));
+        log(new EffectLogEntry.Begin(1, "a", true, CLUSTER));
+        log(new EffectLogEntry.Bind("b", 0, binding));
         rules.run(machine, "first", nextEntry());
         rules.afterEntry(index);
     }
@@ -92,7 +92,7 @@ class LaggingLeaderTest {
     @ValueSource(booleans = {false, true})
     void itDoesNotBindAGroupAgainWhoseMessagesWereReturned(boolean afterSnapshot) throws IOException {
         bind();
-        log(new OutboxAndTimerLogEntry.Abandon("b", binding, EffectId.NONE));
+        log(new EffectLogEntry.Abandon("b", binding, EffectId.NONE));
         if (afterSnapshot) {
             ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
             rules.pin().writeTo(snapshot);
@@ -107,7 +107,7 @@ class LaggingLeaderTest {
                         rules.state()
                                 .batchAfter(new OutboxQueueId(OutboxQueueId.Kind.UNRESOLVED, "b"), EffectId.NONE, 1),
                         noted());
-        log(new OutboxAndTimerLogEntry.Bind("b", 0, new RecipientNameBinding(CLUSTER, binding.group() + 1, CLUSTER)));
+        log(new EffectLogEntry.Bind("b", 0, new RecipientNameBinding(CLUSTER, binding.group() + 1, CLUSTER)));
         bind();
 
         assertThat(outcomes).containsExactly("bound", "no majority", "no majority", "no majority");
@@ -115,17 +115,17 @@ class LaggingLeaderTest {
 
     @Test
     void itGivesAReceiptWithoutWaitingForLaterEntries() {
-        OutboxAndTimerQueryTask<DeliveryReceipt> task = OutboxAndTimerQueryTask.receiptFor("a", 5, index);
+        EffectQueryTask<DeliveryReceipt> task = EffectQueryTask.receiptFor("a", 5, index);
 
-        new OutboxAndTimerQueryTask<>(task.question(), task.name(), task.id(), rules.state()).perform(null, 0, noted());
+        new EffectQueryTask<>(task.question(), task.name(), task.id(), rules.state()).perform(null, 0, noted());
 
         assertThat(outcomes).containsExactly(DeliveryReceipt.NONE);
         assertThat(rules.state().ifApplied(index + 1, () -> "too early")).isNull();
     }
 
-    private OutboxAndTimerEntryApplier<String, Long> newRules() {
-        OutboxAndTimerEntryApplier<String, Long> fresh =
-                new OutboxAndTimerEntryApplier<>(new MemberConfiguration<>(machine, Codec.utf8(), Codec.int64()));
+    private EffectEntryApplier<String, Long> newRules() {
+        EffectEntryApplier<String, Long> fresh =
+                new EffectEntryApplier<>(new MemberConfiguration<>(machine, Codec.utf8(), Codec.int64()));
         fresh.onEntry(1);
         return fresh;
     }
@@ -134,7 +134,7 @@ class LaggingLeaderTest {
         return EntryInfo.of(++index, Instant.EPOCH);
     }
 
-    private void log(OutboxAndTimerLogEntry entry) {
+    private void log(EffectLogEntry entry) {
         rules.apply(nextEntry(), entry.encode(), null);
         rules.afterEntry(index);
     }

@@ -6,7 +6,7 @@ import dev.coracle.Codec;
 import dev.coracle.Heap;
 import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.settings.MemberConfiguration;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,13 +16,14 @@ import org.junit.jupiter.api.Test;
 class ProposalThrottleTest {
     @Test
     void commandsGoOnAfterAnErrorWhileAnErrorIsReported() {
-        OutboxAndTimerMemoryLimits limits = new OutboxAndTimerMemoryLimits(
-                new OutboxAndTimerState(), new MemberConfiguration<>(Codec.int64(), Codec.int64()), Heap.UNKNOWN);
-        ProposalThrottle pacer = new ProposalThrottle(limits, null, null, new MemberLogger(""));
+        EffectMemoryLimits limits = new EffectMemoryLimits(
+                new EffectState(), new MemberConfiguration<>(Codec.int64(), Codec.int64()), Heap.UNKNOWN);
+        ProposalThrottle throttle = new ProposalThrottle(limits, null, null, new MemberLogger(""));
         List<Object> results = new ArrayList<>();
 
-        pacer.submit(0, ReplyCallbackFactory.of(results::add, failure -> runOutOfMemory()), turn -> runOutOfMemory());
-        pacer.submit(0, ReplyCallbackFactory.of(results::add, results::add), turn -> turn.done("next"));
+        throttle.submit(
+                0, ReplyCallbackFactory.of(results::add, failure -> runOutOfMemory()), turn -> runOutOfMemory());
+        throttle.submit(0, ReplyCallbackFactory.of(results::add, results::add), turn -> turn.done("next"));
 
         assertThat(results).containsExactly("next");
     }

@@ -13,9 +13,9 @@ class DueTimeOrderedSetTest {
     void theDueBytesFollowTheItemsAndAClockThatGoesBothWays() {
         SplittableRandom random = new SplittableRandom(1);
         DueTimeOrderedSet schedule = new DueTimeOrderedSet();
-        Map<String, PendingSideEffect> model = new HashMap<>();
+        Map<String, PendingEffect> model = new HashMap<>();
         for (int step = 0; step < 1_000; step++) {
-            PendingSideEffect item = new PendingSideEffect(
+            PendingEffect item = new PendingEffect(
                     EffectId.NONE, random.nextInt(20), "k" + random.nextInt(30), new byte[random.nextInt(9)]);
             schedule.put(item);
             model.put(item.name(), item);
@@ -24,7 +24,7 @@ class DueTimeOrderedSetTest {
             assertThat(schedule.bytesDue(nowMillis))
                     .isEqualTo(model.values().stream()
                             .filter(kept -> kept.timeMillis() <= nowMillis)
-                            .mapToLong(PendingSideEffect::bytes)
+                            .mapToLong(PendingEffect::bytes)
                             .sum());
         }
     }

@@ -14,9 +14,9 @@ import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.effects.leader.OutboxAndTimerReportCodec;
+import dev.coracle.internal.effects.leader.EffectReportCodec;
 import dev.coracle.internal.state.ClientSessionTable;
-import dev.coracle.internal.state.OutboxAndTimerStateHandler;
+import dev.coracle.internal.state.EffectStateHandler;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -35,22 +35,22 @@ import org.junit.jupiter.api.Test;
 class EffectFormatsTest {
     private static final EffectId ID = new EffectId(3, 70, 1);
     private static final byte[] MESSAGE = new MessagePayload(7, 2, "type", new byte[] {1, 2}).encode();
-    private static final List<OutboxAndTimerLogEntry> ENTRIES = List.of(
-            new OutboxAndTimerLogEntry.Begin(-5, "a/1", true, 9),
-            new OutboxAndTimerLogEntry.Keyed(1_000, new byte[] {'k'}, new byte[] {1}),
-            new OutboxAndTimerLogEntry.Fire(),
-            new OutboxAndTimerLogEntry.Acknowledge(4, Map.of(OutboxQueueId.ofTopic("t"), ID)),
-            new OutboxAndTimerLogEntry.Resolve("a", 16),
-            new OutboxAndTimerLogEntry.Receive(4, -5, "a/1", ID, ID, "no", MESSAGE),
-            new OutboxAndTimerLogEntry.Release(9),
-            new OutboxAndTimerLogEntry.AcceptGap("b"),
-            new OutboxAndTimerLogEntry.StartRecording(),
-            new OutboxAndTimerLogEntry.Digest(3, 9, -7, 2),
-            new OutboxAndTimerLogEntry.FireTimer("c\u00ff", 4, 100, 90, 9),
-            new OutboxAndTimerLogEntry.ExpireKeys(8),
-            new OutboxAndTimerLogEntry.CloseGap("b", ID, new DeliveryReceipt(ID, 4)),
-            new OutboxAndTimerLogEntry.CloseGroup(100, 9),
-            new OutboxAndTimerLogEntry.StartNormalizing());
+    private static final List<EffectLogEntry> ENTRIES = List.of(
+            new EffectLogEntry.Begin(-5, "a/1", true, 9),
+            new EffectLogEntry.Keyed(1_000, new byte[] {'k'}, new byte[] {1}),
+            new EffectLogEntry.Fire(),
+            new EffectLogEntry.Acknowledge(4, Map.of(OutboxQueueId.ofTopic("t"), ID)),
+            new EffectLogEntry.Resolve("a", 16),
+            new EffectLogEntry.Receive(4, -5, "a/1", ID, ID, "no", MESSAGE),
+            new EffectLogEntry.Release(9),
+            new EffectLogEntry.AcceptGap("b"),
+            new EffectLogEntry.StartRecording(),
+            new EffectLogEntry.Digest(3, 9, -7, 2),
+            new EffectLogEntry.FireTimer("c\u00ff", 4, 100, 90, 9),
+            new EffectLogEntry.ExpireKeys(8),
+            new EffectLogEntry.CloseGap("b", ID, new DeliveryReceipt(ID, 4)),
+            new EffectLogEntry.CloseGroup(100, 9),
+            new EffectLogEntry.StartNormalizing());
 
     private interface Parser {
         void parse(byte[] bytes) throws IOException, MalformedException;
@@ -70,45 +70,45 @@ class EffectFormatsTest {
         }
     }
 
-    private static byte[] bytesOf(OutboxAndTimerState state) throws IOException {
+    private static byte[] bytesOf(EffectState state) throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         state.pin().writeTo(out);
         return out.toByteArray();
     }
 
-    private static OutboxAndTimerState state(int timers) {
-        OutboxAndTimerState state = new OutboxAndTimerState();
+    private static EffectState state(int timers) {
+        EffectState state = new EffectState();
         state.origin = new EventSourceIdentity(-5, "a/1", true, 9);
         state.received.put(8L, ID);
         state.digests.start(5);
         state.digests.add(17);
         state.digests.endEntry(70);
         state.outboxes.resolve("b", 0);
-        state.outboxes.add(OutboxQueueId.ofGroup("b"), new PendingSideEffect(ID, 5, "", MESSAGE));
-        state.keys.put(new PendingSideEffect(ID, 5, "k\u00ff", new byte[9]));
+        state.outboxes.add(OutboxQueueId.ofGroup("b"), new PendingEffect(ID, 5, "", MESSAGE));
+        state.keys.put(new PendingEffect(ID, 5, "k\u00ff", new byte[9]));
         for (int i = 0; i < timers; i++) {
-            state.timers.put(new PendingSideEffect(new EffectId(3, 71, i), i % 7, "t" + i, new byte[i % 100]));
+            state.timers.put(new PendingEffect(new EffectId(3, 71, i), i % 7, "t" + i, new byte[i % 100]));
         }
         return state;
     }
 
     @Test
     void entriesAreReadAsTheyWereWrittenOrRefused() throws MalformedException {
-        for (OutboxAndTimerLogEntry entry : ENTRIES) {
-            assertThat(OutboxAndTimerLogEntry.decode(entry.encode()).encode()).isEqualTo(entry.encode());
-            mutate(entry.encode(), OutboxAndTimerLogEntry::decode);
+        for (EffectLogEntry entry : ENTRIES) {
+            assertThat(EffectLogEntry.decode(entry.encode()).encode()).isEqualTo(entry.encode());
+            mutate(entry.encode(), EffectLogEntry::decode);
         }
         mutate(MessagePayload.returnOf(MESSAGE, "b", "no", 1).encode(), MessagePayload::decode);
     }
 
     @Test
     void aDamagedSnapshotIsReadOrRefused() throws IOException {
-        mutate(bytesOf(state(3)), bytes -> new OutboxAndTimerState().restore(new ByteArrayInputStream(bytes)));
+        mutate(bytesOf(state(3)), bytes -> new EffectState().restore(new ByteArrayInputStream(bytes)));
     }
 
     @Test
     void aPinnedStateOfManyPiecesIgnoresLaterChangesAndEndsWhereTheMachinesStateBegins() throws IOException {
-        OutboxAndTimerState state = state(5_000);
+        EffectState state = state(5_000);
         byte[] before = bytesOf(state);
         var pinned = state.pin();
         IntStream.range(0, 4_900).forEach(i -> state.timers.remove("t" + i));
@@ -118,7 +118,7 @@ class EffectFormatsTest {
         out.write(42);
 
         InputStream in = new ByteArrayInputStream(out.toByteArray());
-        OutboxAndTimerState restored = new OutboxAndTimerState();
+        EffectState restored = new EffectState();
         restored.restore(in);
 
         assertThat(in.readAllBytes()).containsExactly(42);
@@ -130,8 +130,8 @@ class EffectFormatsTest {
     @Test
     void aKeyCountsUntilItsExpiryAndNoLonger() {
         IdempotentCommandApplier<Long> keys =
-                new IdempotentCommandApplier<>(new OutboxAndTimerState(), Codec.int64(), new MemberLogger(""));
-        OutboxAndTimerStateHandler.Commands<Long> machine = new OutboxAndTimerStateHandler.Commands<>() {
+                new IdempotentCommandApplier<>(new EffectState(), Codec.int64(), new MemberLogger(""));
+        EffectStateHandler.Commands<Long> machine = new EffectStateHandler.Commands<>() {
             @Override
             public Long apply(EntryInfo entry, byte[] command) {
                 return entry.index();
@@ -145,7 +145,7 @@ class EffectFormatsTest {
         LongFunction<ClientSessionTable.Outcome> at = millis -> keys.apply(
                 EntryInfo.of(millis, Instant.ofEpochMilli(millis)),
                 1,
-                new OutboxAndTimerLogEntry.Keyed(millis + 100, new byte[] {'k'}, new byte[0]),
+                new EffectLogEntry.Keyed(millis + 100, new byte[] {'k'}, new byte[0]),
                 machine);
 
         assertThat(at.apply(10)).isEqualTo(new ClientSessionTable.Outcome.Applied(10L));
@@ -172,15 +172,14 @@ class EffectFormatsTest {
                 5,
                 6);
         byte[] deletion =
-                OutboxAndTimerReportCodec.encode(new DeletionReport(true, Map.of("a", status), Map.of("b", "silent")));
-        assertThat(OutboxAndTimerReportCodec.decodeDeletion("a", deletion).dropped())
-                .containsExactly(Map.entry("a", status));
-        assertThat(OutboxAndTimerReportCodec.decodeDeletion("a", new byte[] {1}).unanswered())
+                EffectReportCodec.encode(new DeletionReport(true, Map.of("a", status), Map.of("b", "silent")));
+        assertThat(EffectReportCodec.decodeDeletion("a", deletion).dropped()).containsExactly(Map.entry("a", status));
+        assertThat(EffectReportCodec.decodeDeletion("a", new byte[] {1}).unanswered())
                 .containsExactly("a");
-        mutate(deletion, bytes -> OutboxAndTimerReportCodec.decodeDeletion("a", bytes));
+        mutate(deletion, bytes -> EffectReportCodec.decodeDeletion("a", bytes));
         mutate(
-                OutboxAndTimerReportCodec.encode(new GapReport(gaps, Map.of("b", "silent"), true)),
-                OutboxAndTimerReportCodec::decodeGaps);
+                EffectReportCodec.encode(new GapReport(gaps, Map.of("b", "silent"), true)),
+                EffectReportCodec::decodeGaps);
         ByteWriter positions = new ByteWriter();
         state(0).positions().write(positions);
         mutate(positions.toByteArray(), bytes -> MessageDeliveryPositions.read(new ByteReader(bytes)));

@@ -13,7 +13,7 @@ import dev.coracle.effects.Returned;
 import dev.coracle.effects.Topic;
 import dev.coracle.internal.directory.VerifiedLogRangeFile;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.state.OutboxAndTimerStateHandler;
+import dev.coracle.internal.state.EffectStateHandler;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -32,10 +32,10 @@ class RecordedRulesTest {
     private static final Topic<String> NEWS = Topic.of("news", Codec.utf8());
 
     /** A member whose commands are "NAME MILLIS", which schedules, "-NAME", which cancels, and "NAME", which a timer applies. */
-    private static final class Member implements OutboxAndTimerStateHandler.Commands<Long> {
+    private static final class Member implements EffectStateHandler.Commands<Long> {
         final List<String> fired = new ArrayList<>();
         final ActiveValueStateMachine<String, Long, Long> machine;
-        final OutboxAndTimerEntryApplier<String, Long> rules;
+        final EffectEntryApplier<String, Long> rules;
         long index;
         long nowMillis = 1000;
 
@@ -56,17 +56,17 @@ class RecordedRulesTest {
             });
             var settings = new MemberConfiguration<>(machine, Codec.utf8(), Codec.int64());
             settings.applicationVersion = version;
-            rules = new OutboxAndTimerEntryApplier<>(settings, store);
+            rules = new EffectEntryApplier<>(settings, store);
             rules.onEntry(1);
-            log(new OutboxAndTimerLogEntry.Begin(1, "a", true, 9));
-            log(new OutboxAndTimerLogEntry.StartRecording());
+            log(new EffectLogEntry.Begin(1, "a", true, 9));
+            log(new EffectLogEntry.StartRecording());
         }
 
         Member(int version, int factor) {
             this(version, factor, ChecksumVerificationProgressFile.NONE);
         }
 
-        Object log(OutboxAndTimerLogEntry entry) {
+        Object log(EffectLogEntry entry) {
             Object result = rules.apply(EntryInfo.of(++index, Instant.ofEpochMilli(nowMillis)), entry.encode(), this);
             rules.afterEntry(index);
             return result;
@@ -95,7 +95,7 @@ class RecordedRulesTest {
     @ParameterizedTest
     @CsvSource({"a 100, timer a at 1970-01-01T00:00:00.200Z", "plain, 1 event(s) of news"})
     void aRunningMemberOfAnyVersionReportsADifferenceAndTakesNoSnapshot(String command, String effects) {
-        OutboxAndTimerLogEntry.Digest recorded =
+        EffectLogEntry.Digest recorded =
                 new Member(2, 1).command(command).rules.state().nextDigest(2);
         for (int version : List.of(1, 2, 3)) {
             Member other = new Member(version, 2).command(command);
@@ -113,15 +113,14 @@ class RecordedRulesTest {
 
     @Test
     void aStartIsRefusedOnlyWhereTheMemberHadAgreed(@TempDir Path directory) {
-        OutboxAndTimerLogEntry.Digest recorded =
+        EffectLogEntry.Digest recorded =
                 new Member(0, 1).command("a 100").rules.state().nextDigest(0);
         ChecksumVerificationProgressFile agreed =
                 new VerifiedLogRangeFile(World.real().disk(), directory.resolve("agreed"), 1);
         new Member(0, 1, agreed).command("a 100").log(recorded);
         Member changed = new Member(0, 2, agreed).command("a 100");
         assertThat(changed.rules.mayPin()).isFalse();
-        assertThatThrownBy(() -> changed.log(recorded))
-                .isInstanceOf(OutboxAndTimerStateHandler.MismatchException.class);
+        assertThatThrownBy(() -> changed.log(recorded)).isInstanceOf(EffectStateHandler.MismatchException.class);
         assertThat(new VerifiedLogRangeFile(World.real().disk(), directory.resolve("agreed"), 2).read())
                 .isEqualTo(ChecksumVerificationProgressFile.Range.EMPTY);
 
@@ -154,7 +153,7 @@ class RecordedRulesTest {
         ChecksumVerificationProgressFile store =
                 new VerifiedLogRangeFile(World.real().disk(), directory, 1);
         Member upgraded = new Member(2, 2, store).command("a 100");
-        OutboxAndTimerLogEntry.Digest recorded = upgraded.rules.state().nextDigest(2);
+        EffectLogEntry.Digest recorded = upgraded.rules.state().nextDigest(2);
         upgraded.log(recorded);
 
         Member rolledBack = new Member(1, 1, store).command("a 100");
@@ -166,7 +165,7 @@ class RecordedRulesTest {
     @Test
     void theSnapshotOfAChangedApplicationKeepsItsMismatchUntilAnotherReplacesIt() throws IOException {
         Member leader = new Member(1, 1).command("a 100");
-        OutboxAndTimerLogEntry.Digest recorded = leader.rules.state().nextDigest(1);
+        EffectLogEntry.Digest recorded = leader.rules.state().nextDigest(1);
         leader.log(recorded);
 
         Member restored = new Member(1, 1);
@@ -188,7 +187,7 @@ class RecordedRulesTest {
     @Test
     void nothingIsCarriedOutBeforeItsDigest() {
         Member leader = new Member(0, 2).command("a 100").command("event");
-        OutboxAndTimerState state = leader.rules.state();
+        EffectState state = leader.rules.state();
         assertThat(state.dueTimers(1000, 9)).isEmpty();
         assertThat(state.batchAfter(OutboxQueueId.ofTopic("news"), EffectId.NONE, 999))
                 .isNull();
@@ -202,8 +201,8 @@ class RecordedRulesTest {
     @Test
     void anOvertakenTimerDoesNotFire() {
         Member member = new Member(0, 1).command("a 100").command("b 200");
-        var first = new OutboxAndTimerLogEntry.FireTimer("ca", 3, 100, 100, 4);
-        var second = new OutboxAndTimerLogEntry.FireTimer("cb", 4, 200, 100, 4);
+        var first = new EffectLogEntry.FireTimer("ca", 3, 100, 100, 4);
+        var second = new EffectLogEntry.FireTimer("cb", 4, 200, 100, 4);
         assertThat(member.log(second)).as("the entry before it was lost").isEqualTo(false);
         assertThat(member.command("-a").log(first)).as("cancelled").isEqualTo(false);
         assertThat(member.command("a 50").log(first)).as("replaced").isEqualTo(false);
@@ -219,16 +218,15 @@ class RecordedRulesTest {
     @Test
     void theNamedTimerFiresWhateverItsTimeIsHere() {
         Member member = new Member(0, 1).command("a 9000").command("unknown-to-the-leader 10");
-        member.log(new OutboxAndTimerLogEntry.FireTimer("ca", 3, 100, 100, 4));
+        member.log(new EffectLogEntry.FireTimer("ca", 3, 100, 100, 4));
         assertThat(member.fired).containsExactly("a");
     }
 
     @Test
     void aClosedGroupAppliesNothingAndKeepsNoRefusal() {
         Member member = new Member(0, 1).command("a 100");
-        var keyed = new OutboxAndTimerLogEntry.Keyed(
-                9000, new byte[] {1}, Codec.utf8().encode("keyed"));
-        var message = new OutboxAndTimerLogEntry.Receive(
+        var keyed = new EffectLogEntry.Keyed(9000, new byte[] {1}, Codec.utf8().encode("keyed"));
+        var message = new EffectLogEntry.Receive(
                 0,
                 7,
                 "b",
@@ -236,11 +234,10 @@ class RecordedRulesTest {
                 new EffectId(1, 1, 0),
                 "",
                 new MessagePayload(-1, 0, "type", Codec.utf8().encode("message")).encode());
-        List<OutboxAndTimerLogEntry> entries =
-                List.of(new OutboxAndTimerLogEntry.FireTimer("ca", 3, 100, 100, 3), keyed, message);
-        member.log(new OutboxAndTimerLogEntry.CloseGroup(2000, 9));
+        List<EffectLogEntry> entries = List.of(new EffectLogEntry.FireTimer("ca", 3, 100, 100, 3), keyed, message);
+        member.log(new EffectLogEntry.CloseGroup(2000, 9));
         entries.forEach(member::log);
-        assertThatThrownBy(() -> member.command("plain")).hasMessage(OutboxAndTimerState.CLOSED);
+        assertThatThrownBy(() -> member.command("plain")).hasMessage(EffectState.CLOSED);
         assertThat(member.fired).isEmpty();
         member.nowMillis = 2000;
         entries.forEach(member::log);

@@ -103,8 +103,8 @@ class PlacementPlannerTest {
 
     private HostResourceReport figures(long host) {
         Map<Long, GroupSize> sizes = catalogue.state().groupsOn(host).stream()
-                .filter(row -> row.target() != host)
-                .collect(Collectors.toMap(GroupMetadata::id, row -> new GroupSize(30 << 20, 30 << 20)));
+                .filter(group -> group.target() != host)
+                .collect(Collectors.toMap(GroupMetadata::id, group -> new GroupSize(30 << 20, 30 << 20)));
         return heaps.containsKey(host)
                 ? new HostResourceReport(
                         new HostRoom(heaps.get(host) << 20, sizes.size() * 30L << 20, -1),
@@ -117,7 +117,7 @@ class PlacementPlannerTest {
 
     private PlacementStatus status() {
         return new PlacementStatusBuilder(catalogue.state(), survey(), planner().plan(Map.of()))
-                .status(List.of(), row -> Duration.ofSeconds(1));
+                .status(List.of(), group -> Duration.ofSeconds(1));
     }
 
     private PlacementPlanner planner() {
@@ -151,20 +151,20 @@ class PlacementPlannerTest {
             }
             apply(new Rearrange(steps));
             assertThat(rows().stream()
-                            .filter(row -> row.target() != 0)
+                            .filter(group -> group.target() != 0)
                             .collect(Collectors.groupingBy(GroupMetadata::target, Collectors.counting()))
                             .values())
                     .allMatch(count -> count <= 2);
         }
     }
 
-    private void complete(GroupMetadata row) {
-        apply(new Settle(row.replicas().stream()
+    private void complete(GroupMetadata group) {
+        apply(new Settle(group.replicas().stream()
                 .filter(replica -> replica.leaving()
-                        ? row.assignment() != null
-                                && row.staying().size() >= row.assignment().minVoters()
-                        : replica.host() == row.target())
-                .map(replica -> new Settle.Report(row.name(), replica.key(), replica.leaving()))
+                        ? group.assignment() != null
+                                && group.staying().size() >= group.assignment().minVoters()
+                        : replica.host() == group.target())
+                .map(replica -> new Settle.Report(group.name(), replica.key(), replica.leaving()))
                 .toList()));
     }
 
@@ -176,7 +176,9 @@ class PlacementPlannerTest {
 
     private List<Long> leaders() {
         return zones.keySet().stream()
-                .map(id -> rows().stream().filter(row -> row.leaderHost() == id).count())
+                .map(id -> rows().stream()
+                        .filter(group -> group.leaderHost() == id)
+                        .count())
                 .toList();
     }
 
@@ -323,19 +325,24 @@ class PlacementPlannerTest {
             List<Long> voters = catalogue.state().hosts();
             assertThat(rows())
                     .as(seed)
-                    .allMatch(row -> row.staying().size() == row.assignment().replicas()
-                            || row.hosts(false).containsAll(voters));
-            List<GroupMetadata> many =
-                    rows().stream().filter(row -> row.name().startsWith("many")).toList();
+                    .allMatch(group ->
+                            group.staying().size() == group.assignment().replicas()
+                                    || group.hosts(false).containsAll(voters));
+            List<GroupMetadata> many = rows().stream()
+                    .filter(group -> group.name().startsWith("many"))
+                    .toList();
             assertThat(many)
                     .as(seed)
-                    .allMatch(row ->
-                            row.hosts(false).stream().map(zones::get).distinct().count() == 3);
+                    .allMatch(group -> group.hosts(false).stream()
+                                    .map(zones::get)
+                                    .distinct()
+                                    .count()
+                            == 3);
             assertThat(voters.stream()
                             .collect(Collectors.groupingBy(
                                     zones::get,
                                     Collectors.summarizingLong(host -> many.stream()
-                                            .filter(row -> row.replicaOn(host) != null)
+                                            .filter(group -> group.replicaOn(host) != null)
                                             .count())))
                             .values())
                     .as(seed)

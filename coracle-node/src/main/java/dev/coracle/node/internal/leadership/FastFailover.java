@@ -50,7 +50,7 @@ public final class FastFailover {
     private final long slotNanos;
     private final RawNode core;
     private final NodeState nodeState;
-    private final LeaderLeaseVoteGuard promise;
+    private final LeaderLeaseVoteGuard voteGuard;
     private final NodeHealthMonitor health;
 
     private State state = State.IDLE;
@@ -81,7 +81,7 @@ public final class FastFailover {
             NodeSettings settings,
             RawNode core,
             NodeState nodeState,
-            LeaderLeaseVoteGuard promise,
+            LeaderLeaseVoteGuard voteGuard,
             NodeHealthMonitor health) {
         this.id = settings.id;
         this.enabled = settings.fastFailover && settings.preVote && settings.checkQuorum;
@@ -89,7 +89,7 @@ public final class FastFailover {
         this.rotation = settings.failoverRotation;
         this.core = core;
         this.nodeState = nodeState;
-        this.promise = promise;
+        this.voteGuard = voteGuard;
         this.health = health;
     }
 
@@ -172,7 +172,7 @@ public final class FastFailover {
     private void forgetLeader(long nowNanos) {
         state = State.IDLE;
         long leader = core.leader();
-        if (!promise.maybeRelease()) {
+        if (!voteGuard.maybeRelease()) {
             return;
         }
         core.forgetLeader();

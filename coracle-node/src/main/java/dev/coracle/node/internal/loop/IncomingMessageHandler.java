@@ -42,10 +42,10 @@ final class IncomingMessageHandler {
     private final NodeState nodeState;
     private final OutstandingWrites writes;
     private final CommittedEntryQueue committed;
-    private final LogReadMemoryTracker lent;
+    private final LogReadMemoryTracker readMemory;
     private final SnapshotCleanup cleanup;
     private final LinearizableReads reads;
-    private final LeaderLeaseVoteGuard promise;
+    private final LeaderLeaseVoteGuard voteGuard;
     private final ElectionPolicy electionPolicy;
     private final FastFailover failover;
     private final PeerMonitor peers;
@@ -61,10 +61,10 @@ final class IncomingMessageHandler {
             NodeState nodeState,
             OutstandingWrites writes,
             CommittedEntryQueue committed,
-            LogReadMemoryTracker lent,
+            LogReadMemoryTracker readMemory,
             SnapshotCleanup cleanup,
             LinearizableReads reads,
-            LeaderLeaseVoteGuard promise,
+            LeaderLeaseVoteGuard voteGuard,
             ElectionPolicy electionPolicy,
             FastFailover failover,
             PeerMonitor peers,
@@ -78,10 +78,10 @@ final class IncomingMessageHandler {
         this.nodeState = nodeState;
         this.writes = writes;
         this.committed = committed;
-        this.lent = lent;
+        this.readMemory = readMemory;
         this.cleanup = cleanup;
         this.reads = reads;
-        this.promise = promise;
+        this.voteGuard = voteGuard;
         this.electionPolicy = electionPolicy;
         this.failover = failover;
         this.peers = peers;
@@ -101,7 +101,7 @@ final class IncomingMessageHandler {
             }
             count++;
             peers.received(message, nowNanos);
-            lent.received(message);
+            readMemory.received(message);
             readQuorum.received(message);
             // While too many disk writes are unfinished, drop appends. Waiting for the disk would also block the
             // heartbeats that arrive after them. Dropping is safe, because the leader sends the entries again.
@@ -112,10 +112,10 @@ final class IncomingMessageHandler {
                     && !isAnsweredFromLease(message, nowNanos)
                     && !electionPolicy.declines(message)
                     && !failover.ignores(message)
-                    && !promise.forbidsVote(message)) {
+                    && !voteGuard.forbidsVote(message)) {
                 core.step(electionPolicy.incoming(LeaderLeaseOptOutFlag.removeFrom(message)));
                 failover.received(message);
-                if (promise.maybeRenew(message)) {
+                if (voteGuard.maybeRenew(message)) {
                     leaderHeard = true;
                     readiness.heard(message);
                     if (message instanceof Message.Append append) {
@@ -125,7 +125,7 @@ final class IncomingMessageHandler {
             }
         }
         if (leaderHeard) {
-            promise.discardElapsedTicks();
+            voteGuard.discardElapsedTicks();
             failover.leaderHeard(nowNanos);
         }
         return count;

@@ -94,7 +94,7 @@ public final class RaftEventLoop extends AbstractNodeWorker {
     private final LogStore store;
     private final WorkerQueues channels;
     private final IncomingMessageQueue inbox;
-    private final NodeMemoryQuotas shares;
+    private final NodeMemoryQuotas quotas;
     private final long tickNanos;
 
     /**
@@ -117,7 +117,7 @@ public final class RaftEventLoop extends AbstractNodeWorker {
     private final LinearizableReads reads;
     private final ReadsAwaitingLogIndex readsAtIndex;
     private final LeaderLease lease;
-    private final LeaderLeaseVoteGuard promise;
+    private final LeaderLeaseVoteGuard voteGuard;
 
     private final NodeHealthMonitor health;
     private final CommitStallDetector commitStalls;
@@ -131,7 +131,7 @@ public final class RaftEventLoop extends AbstractNodeWorker {
     private final RaftMessageSender outbox;
     private final ReadQuorumSelector readQuorum;
     private final SnapshotCoordinator snapshots;
-    private final LogSizeLimits allowance;
+    private final LogSizeLimits logLimits;
     private final LogCompactor compaction;
     private final BatchingDelay batchingDelay;
     private final CommitHandler commits;
@@ -171,7 +171,7 @@ public final class RaftEventLoop extends AbstractNodeWorker {
             WorkerQueues channels,
             StateMachineCallMonitor activity,
             SnapshotCleanup cleanup,
-            NodeMemoryQuotas shares,
+            NodeMemoryQuotas quotas,
             NodeLifecycle lifecycle) {
         super("loop", lifecycle);
         this.id = settings.id;
@@ -182,7 +182,7 @@ public final class RaftEventLoop extends AbstractNodeWorker {
         this.store = store;
         this.channels = channels;
         this.inbox = inbox;
-        this.shares = shares;
+        this.quotas = quotas;
         this.tickNanos = settings.tickNanos;
         hasSpareBytes = settings.maxPendingBytes - settings.maxProposalBytes >= 1 << 20;
         HardState hardState = log.recoveredState();
@@ -193,13 +193,13 @@ public final class RaftEventLoop extends AbstractNodeWorker {
         openRequests = new InFlightRequestTracker(settings, nodeState, requestQueue);
         writes = new OutstandingWrites(settings, hardState, log.storedCommit(), channels, ticks);
         var committed = new CommittedEntryQueue(writes, settings.durableCommits);
-        unwritten = new UnwrittenBytesTracker(shares, writes);
-        uncommitted = new UncommittedBytesTracker(shares.uncommitted, log, writes);
+        unwritten = new UnwrittenBytesTracker(quotas, writes);
+        uncommitted = new UncommittedBytesTracker(quotas.uncommitted, log, writes);
         applier = new ApplyTaskQueue(channels);
         readsAtIndex = new ReadsAwaitingLogIndex(applier);
 
         lease = new LeaderLease(settings);
-        promise = new LeaderLeaseVoteGuard(settings, core, lease, ticks, hardState.isEmpty());
+        voteGuard = new LeaderLeaseVoteGuard(settings, core, lease, ticks, hardState.isEmpty());
         reads = new LinearizableReads(settings, core, nodeState, ticks, lease, applier, random);
 
         health = new NodeHealthMonitor(settings, store, writes, applier, activity, stateMachine::snapshotFault);
@@ -208,15 +208,15 @@ public final class RaftEventLoop extends AbstractNodeWorker {
         readiness = new NodeReadinessCheck(settings, nodeState, ticks, log, health);
 
         electionPolicy = new ElectionPolicy(settings, core, log, health);
-        failover = new FastFailover(settings, core, nodeState, promise, health);
+        failover = new FastFailover(settings, core, nodeState, voteGuard, health);
         handover = new LeaderHandover(settings, core, nodeState, ticks, writes, openRequests);
-        outbox = new RaftMessageSender(settings, core, transport, writes, lease, promise, peers, failover);
+        outbox = new RaftMessageSender(settings, core, transport, writes, lease, voteGuard, peers, failover);
         readQuorum = new ReadQuorumSelector(id, nodeState);
 
-        allowance = new LogSizeLimits(settings, store::spareBytes);
-        var schedule = new SnapshotSchedule(settings, allowance, recovered);
+        logLimits = new LogSizeLimits(settings, store::spareBytes);
+        var schedule = new SnapshotSchedule(settings, logLimits, recovered);
         compaction = new LogCompactor(
-                settings, allowance, core, log, store, ticks, stateMachine::firstNeededIndex, channels);
+                settings, logLimits, core, log, store, ticks, stateMachine::firstNeededIndex, channels);
         snapshots = new SnapshotCoordinator(
                 settings,
                 core,
@@ -264,7 +264,7 @@ public final class RaftEventLoop extends AbstractNodeWorker {
                 log.lent(),
                 cleanup,
                 reads,
-                promise,
+                voteGuard,
                 electionPolicy,
                 failover,
                 peers,
@@ -281,7 +281,7 @@ public final class RaftEventLoop extends AbstractNodeWorker {
                 applier,
                 readsAtIndex,
                 schedule,
-                promise,
+                voteGuard,
                 handover,
                 statusReporter);
         dispatcher = new RequestDispatcher(
@@ -402,14 +402,14 @@ public final class RaftEventLoop extends AbstractNodeWorker {
         outbox.flush();
         openRequests.endTurn(nowNanos);
         unwritten.endTurn(inbox.takePolledBytes());
-        if (shares.areLimited() && ticks.now() != tickBefore) {
+        if (quotas.areLimited() && ticks.now() != tickBefore) {
             returnUnusedMemory();
         }
         peers.update();
         if (sharesThread && nodeState.isLeader()) {
             ticks.restAsLeader();
         } else if (sharesThread) {
-            ticks.restAsFollower(promise.promisedAtTick());
+            ticks.restAsFollower(voteGuard.promisedAtTick());
         }
         boolean mayHaveLeftWork = !room
                 || rareWork > 0
@@ -450,9 +450,9 @@ public final class RaftEventLoop extends AbstractNodeWorker {
 
     /** Returns this node's unneeded memory reservations to the process-wide memory budgets. */
     private void returnUnusedMemory() {
-        shares.releaseReserved();
-        shares.applying.setHanging(health.isInLongCall());
-        shares.uncommitted.setHanging(!nodeState.isLeader());
+        quotas.releaseReserved();
+        quotas.applying.setHanging(health.isInLongCall());
+        quotas.uncommitted.setHanging(!nodeState.isLeader());
         proposals.dropEnded();
         compaction.shrinkCache(nodeState.applied());
     }
@@ -562,7 +562,7 @@ public final class RaftEventLoop extends AbstractNodeWorker {
                 core.tick();
             }
         }
-        allowance.tick();
+        logLimits.tick();
         snapshots.replaceIfStoreNeedsRoom();
         writes.addPostponed(overloaded);
         handover.answerFinishedRequests();
@@ -664,7 +664,7 @@ public final class RaftEventLoop extends AbstractNodeWorker {
      */
     @Override
     protected int afterStop() {
-        shares.close();
+        quotas.close();
         log.clear();
         inbox.clear();
         applier.clear();

@@ -37,7 +37,7 @@ final class RequestQueueConsumer {
     private final ApplyTaskQueue applier;
     private final ReadsAwaitingLogIndex readsAtIndex;
     private final SnapshotSchedule schedule;
-    private final LeaderLeaseVoteGuard promise;
+    private final LeaderLeaseVoteGuard voteGuard;
     private final LeaderHandover handover;
     private final StatusReporter statusReporter;
 
@@ -57,7 +57,7 @@ final class RequestQueueConsumer {
             ApplyTaskQueue applier,
             ReadsAwaitingLogIndex readsAtIndex,
             SnapshotSchedule schedule,
-            LeaderLeaseVoteGuard promise,
+            LeaderLeaseVoteGuard voteGuard,
             LeaderHandover handover,
             StatusReporter statusReporter) {
         this.id = settings.id;
@@ -69,7 +69,7 @@ final class RequestQueueConsumer {
         this.applier = applier;
         this.readsAtIndex = readsAtIndex;
         this.schedule = schedule;
-        this.promise = promise;
+        this.voteGuard = voteGuard;
         this.handover = handover;
         this.statusReporter = statusReporter;
     }
@@ -121,7 +121,7 @@ final class RequestQueueConsumer {
             // Do not campaign while a leader may hold a lease, because the lease relies on this node not voting. The
             // only voter of a cluster may campaign anyway, provided that it knows no leader. If it does know one, that
             // leader is from an earlier configuration and may still hold a lease.
-            boolean bound = promise.isBinding() && (nodeState.knowsLeader() || !isOnlyVoter());
+            boolean bound = voteGuard.isBinding() && (nodeState.knowsLeader() || !isOnlyVoter());
             if (!bound) {
                 core.campaign();
             }

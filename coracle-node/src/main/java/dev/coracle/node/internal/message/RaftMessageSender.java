@@ -27,7 +27,7 @@ public final class RaftMessageSender {
     private final Transport transport;
     private final OutstandingWrites writes;
     private final LeaderLease lease;
-    private final LeaderLeaseVoteGuard promise;
+    private final LeaderLeaseVoteGuard voteGuard;
     private final PeerMonitor peers;
     private final FastFailover failover;
     private final DelayedCommitUpdates commitUpdates = new DelayedCommitUpdates();
@@ -40,7 +40,7 @@ public final class RaftMessageSender {
             Transport transport,
             OutstandingWrites writes,
             LeaderLease lease,
-            LeaderLeaseVoteGuard promise,
+            LeaderLeaseVoteGuard voteGuard,
             PeerMonitor peers,
             FastFailover failover) {
         this.group = settings.group;
@@ -50,7 +50,7 @@ public final class RaftMessageSender {
         this.transport = transport;
         this.writes = writes;
         this.lease = lease;
-        this.promise = promise;
+        this.voteGuard = voteGuard;
         this.peers = peers;
         this.failover = failover;
     }
@@ -91,7 +91,8 @@ public final class RaftMessageSender {
         if (message instanceof Message.Heartbeat heartbeat && lease.maybeWaive()) {
             return LeaderLeaseOptOutFlag.addTo(heartbeat);
         }
-        return ElectionPolicy.outgoing(writes.hasDurableState() ? message : promise.withoutLeaseConfirmation(message));
+        return ElectionPolicy.outgoing(
+                writes.hasDurableState() ? message : voteGuard.withoutLeaseConfirmation(message));
     }
 
     /**

@@ -22,7 +22,7 @@ public final class LogCompactor {
     private static final int STALLED_FACTOR = 8;
 
     private final NodeSettings settings;
-    private final LogSizeLimits allowance;
+    private final LogSizeLimits logLimits;
     private final RawNode core;
     private final StoredLog log;
     private final LogStore store;
@@ -65,7 +65,7 @@ public final class LogCompactor {
 
     public LogCompactor(
             NodeSettings settings,
-            LogSizeLimits allowance,
+            LogSizeLimits logLimits,
             RawNode core,
             StoredLog log,
             LogStore store,
@@ -73,8 +73,8 @@ public final class LogCompactor {
             LongSupplier firstNeeded,
             WorkerQueues channels) {
         this.settings = settings;
-        this.allowance = allowance;
-        this.allowedBytes = allowance.beforeSnapshot();
+        this.logLimits = logLimits;
+        this.allowedBytes = logLimits.beforeSnapshot();
         this.core = core;
         this.log = log;
         this.store = store;
@@ -93,7 +93,7 @@ public final class LogCompactor {
     private long firstForCatchUp() {
         long end = log.snapshotMetadata().index() + 1;
         long low = Math.max(log.firstIndex(), end - settings.catchUpEntries);
-        return low >= end ? low : store.lowestWithin(settings.group, low, end, allowance.beforeSnapshot());
+        return low >= end ? low : store.lowestWithin(settings.group, low, end, logLimits.beforeSnapshot());
     }
 
     /**
@@ -149,7 +149,7 @@ public final class LogCompactor {
         // If entries were kept for lagging followers, retry compaction at every tick while the log is growing, because
         // it may fill the disk. While the log is not growing, retry once per election timeout.
         int pauseTicks = log.lastIndex() == checkedLastIndex ? settings.electionTicks : 1;
-        boolean needsSpace = allowedBytes > 0 && allowance.beforeSnapshot() <= allowedBytes / 2;
+        boolean needsSpace = allowedBytes > 0 && logLimits.beforeSnapshot() <= allowedBytes / 2;
         if (!hasNewSnapshot && !needsSpace && (!retainsForFollowers || ticks.now() - checkedAtTick < pauseTicks)) {
             return;
         }
@@ -170,7 +170,7 @@ public final class LogCompactor {
         long upTo = log.compact(kept - 1);
         hasNewSnapshot = false;
         retainsForFollowers = upTo < first - 1;
-        allowedBytes = allowance.beforeSnapshot();
+        allowedBytes = logLimits.beforeSnapshot();
         checkedAtTick = ticks.now();
         checkedLastIndex = log.lastIndex();
         if (upTo > releasableIndex.get()) {

@@ -40,7 +40,7 @@ public final class SnapshotSchedule {
     private final long entriesAfterPause;
 
     private final long everyBytes;
-    private final LogSizeLimits allowance;
+    private final LogSizeLimits logLimits;
     private final long everyNanos;
     private final int growthPercent;
     private final boolean checkpoints;
@@ -100,8 +100,8 @@ public final class SnapshotSchedule {
 
     private long verifyAtNanos;
 
-    public SnapshotSchedule(NodeSettings settings, LogSizeLimits allowance, SnapshotMetadata recovered) {
-        this.allowance = allowance;
+    public SnapshotSchedule(NodeSettings settings, LogSizeLimits logLimits, SnapshotMetadata recovered) {
+        this.logLimits = logLimits;
         checkpoints = settings.checkpoints;
         everyEntries = settings.snapshotEntries;
         boolean hostedDefault = settings.budgets != null && !settings.snapshotEntriesGiven && !settings.checkpoints;
@@ -146,7 +146,7 @@ public final class SnapshotSchedule {
         long entries = pauseOver ? entriesAfterPause : everyEntries;
         // When disk space is low, take a snapshot after fewer bytes of new entries. But wait until the entries are at
         // least as large as the last snapshot, because an earlier snapshot would save no space.
-        long bytes = pauseOver ? Math.min(everyBytes, Math.max(allowance.afterSnapshot(), writtenBytes)) : everyBytes;
+        long bytes = pauseOver ? Math.min(everyBytes, Math.max(logLimits.afterSnapshot(), writtenBytes)) : everyBytes;
         boolean limitReached = (entriesSince >= entries && (exactEntries || hasGrown()))
                 || (bytesSince >= bytes && (exactBytes || hasGrown()));
         return !underWay && (wanted || intervalElapsed || limitReached);

@@ -27,7 +27,7 @@ public final class LogReadMemoryTracker {
 
     private record Page(long to, long lastIndex, long bytes, long tick) {}
 
-    private final NodeMemoryQuotas shares;
+    private final NodeMemoryQuotas quotas;
     private final long largestEntryBytes;
     private final int electionTicks;
 
@@ -47,14 +47,14 @@ public final class LogReadMemoryTracker {
 
     private long tick;
 
-    public LogReadMemoryTracker(NodeSettings settings, NodeMemoryQuotas shares) {
-        this.shares = shares;
+    public LogReadMemoryTracker(NodeSettings settings, NodeMemoryQuotas quotas) {
+        this.quotas = quotas;
         this.largestEntryBytes = settings.largestEntryBytes();
         this.electionTicks = settings.electionTicks;
     }
 
     private ByteBudget.Share shareFor(long to) {
-        return to == RawNode.APPLY_THREAD ? shares.applying : shares.catchUp;
+        return to == RawNode.APPLY_THREAD ? quotas.applying : quotas.catchUp;
     }
 
     /**
@@ -63,7 +63,7 @@ public final class LogReadMemoryTracker {
      * memory as Java objects than in encoded form.
      */
     long cachedBytes(EntryFetch fetch, long maxSize) {
-        return fetch.to() == RawNode.APPLY_THREAD ? Math.min(maxSize, shares.applying.room() / 2) : maxSize;
+        return fetch.to() == RawNode.APPLY_THREAD ? Math.min(maxSize, quotas.applying.room() / 2) : maxSize;
     }
 
     /**
@@ -71,7 +71,7 @@ public final class LogReadMemoryTracker {
      * for the state machine are charged. Sending cached entries to a follower takes no additional memory.
      */
     boolean tryLend(EntryFetch fetch, List<Entry> entries) {
-        if (fetch.to() != RawNode.APPLY_THREAD || !shares.areLimited()) {
+        if (fetch.to() != RawNode.APPLY_THREAD || !quotas.areLimited()) {
             return true;
         }
         long bytes = StoredLog.size(entries);
@@ -105,7 +105,7 @@ public final class LogReadMemoryTracker {
 
     /** Corrects the memory reservation made by {@link #tryRead}, now that the actual size of the entries is known. */
     void onRead(EntryFetch fetch, long readBytes, List<Entry> entries) {
-        if (!shares.areLimited()) {
+        if (!quotas.areLimited()) {
             return;
         }
         ByteBudget.Share share = shareFor(fetch.to());
@@ -177,7 +177,7 @@ public final class LogReadMemoryTracker {
         }
         // Retry the deferred reads only if memory was released. Each retry gives the event loop new work from the Raft
         // core, so retrying unconditionally would keep the loop spinning.
-        boolean mayHaveRoom = shares.takeWoken() || released;
+        boolean mayHaveRoom = quotas.takeWoken() || released;
         released = false;
         if (mayHaveRoom && !refused.isEmpty()) {
             List<EntryFetch> again = List.copyOf(refused.values());

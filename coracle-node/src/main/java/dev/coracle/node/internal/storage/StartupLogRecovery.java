@@ -29,7 +29,7 @@ public final class StartupLogRecovery {
             LogStore log,
             SpscAtomicArrayQueue<LogReadTask> fetches,
             Runnable wakeReader,
-            NodeMemoryQuotas shares,
+            NodeMemoryQuotas quotas,
             NodeLifecycle lifecycle) {
         LogStore.Recovered found = log.recover(settings.group);
         HardState hardState = found.hardState();
@@ -71,7 +71,7 @@ public final class StartupLogRecovery {
         } catch (StorageException e) {
             lifecycle.fail(e);
         }
-        return new StoredLog(settings, log, found, new HardState(term, vote, commit), fetches, wakeReader, shares);
+        return new StoredLog(settings, log, found, new HardState(term, vote, commit), fetches, wakeReader, quotas);
     }
 
     /**

@@ -63,7 +63,7 @@ public final class StoredLog implements Storage {
     private final SpscAtomicArrayQueue<LogReadTask> fetches;
     private final Runnable wakeReader;
     private final ByteBudget.Share cacheShare;
-    private final LogReadMemoryTracker lent;
+    private final LogReadMemoryTracker readMemory;
 
     private final HardState recoveredState;
     private final long storedCommit;
@@ -121,9 +121,9 @@ public final class StoredLog implements Storage {
             HardState hardState,
             SpscAtomicArrayQueue<LogReadTask> fetches,
             Runnable wakeReader,
-            NodeMemoryQuotas shares) {
-        this.cacheShare = shares.cache;
-        this.lent = new LogReadMemoryTracker(settings, shares);
+            NodeMemoryQuotas quotas) {
+        this.cacheShare = quotas.cache;
+        this.readMemory = new LogReadMemoryTracker(settings, quotas);
         this.settings = settings;
         this.store = store;
         this.fetches = fetches;
@@ -147,7 +147,7 @@ public final class StoredLog implements Storage {
     }
 
     public LogReadMemoryTracker lent() {
-        return lent;
+        return readMemory;
     }
 
     public HardState recoveredState() {
@@ -396,7 +396,7 @@ public final class StoredLog implements Storage {
 
     private void end(LogReadTask work, Consumer<EntryFetch> core) {
         fetching.remove(work.fetch.to());
-        lent.onRead(work.fetch, work.maxSize, work.entries);
+        readMemory.onRead(work.fetch, work.maxSize, work.entries);
         core.accept(work.fetch);
     }
 
@@ -427,8 +427,8 @@ public final class StoredLog implements Storage {
             throw CompactedException.INSTANCE;
         }
         if (low >= tail.firstIndex()) {
-            List<Entry> entries = tail.entries(low, high, lent.cachedBytes(fetch, maxSize));
-            return lent.tryLend(fetch, entries) ? hit(entries) : null;
+            List<Entry> entries = tail.entries(low, high, readMemory.cachedBytes(fetch, maxSize));
+            return readMemory.tryLend(fetch, entries) ? hit(entries) : null;
         }
         LogReadTask ready = fetched.get(fetch.to());
         if (ready != null) {
@@ -437,8 +437,8 @@ public final class StoredLog implements Storage {
             }
             fetched.remove(fetch.to());
         }
-        long readBytes = lent.readBytes(fetch, maxSize);
-        if (!fetching.containsKey(fetch.to()) && lent.tryRead(fetch, readBytes)) {
+        long readBytes = readMemory.readBytes(fetch, maxSize);
+        if (!fetching.containsKey(fetch.to()) && readMemory.tryRead(fetch, readBytes)) {
             LogReadTask work =
                     new LogReadTask(fetch, low, Math.min(high, tail.firstIndex()), readBytes, low <= recoveredIndex);
             fetching.put(fetch.to(), work);

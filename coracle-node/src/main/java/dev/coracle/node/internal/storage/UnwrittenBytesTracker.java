@@ -18,7 +18,7 @@ public final class UnwrittenBytesTracker {
      */
     private record Charge(long writes, long proposed, long received) {}
 
-    private final NodeMemoryQuotas shares;
+    private final NodeMemoryQuotas quotas;
     private final OutstandingWrites writes;
     private final ArrayDeque<Charge> charges = new ArrayDeque<>();
 
@@ -27,8 +27,8 @@ public final class UnwrittenBytesTracker {
     private long proposed;
     private long received;
 
-    public UnwrittenBytesTracker(NodeMemoryQuotas shares, OutstandingWrites writes) {
-        this.shares = shares;
+    public UnwrittenBytesTracker(NodeMemoryQuotas quotas, OutstandingWrites writes) {
+        this.quotas = quotas;
         this.writes = writes;
     }
 
@@ -37,7 +37,7 @@ public final class UnwrittenBytesTracker {
      * budget becomes available.
      */
     public boolean tryPropose(long bytes) {
-        boolean taken = shares.proposed.takeOrWait(bytes);
+        boolean taken = quotas.proposed.takeOrWait(bytes);
         proposed += taken ? bytes : 0;
         return taken;
     }
@@ -53,7 +53,7 @@ public final class UnwrittenBytesTracker {
         received += receivedBytes;
         // Do not schedule the release of the entries' memory while the queue of disk writes is full. Some entries may
         // not have been submitted yet, so they would still be in memory after the outstanding writes finish.
-        if (proposed + received > 0 && shares.areLimited() && writes.hasRoom()) {
+        if (proposed + received > 0 && quotas.areLimited() && writes.hasRoom()) {
             charges.addLast(new Charge(writes.finished() + writes.count(), proposed, received));
             proposed = 0;
             received = 0;
@@ -65,8 +65,8 @@ public final class UnwrittenBytesTracker {
     public void releaseWritten() {
         while (!charges.isEmpty() && charges.getFirst().writes() <= writes.finished()) {
             Charge written = charges.removeFirst();
-            shares.proposed.release(written.proposed());
-            shares.incoming.release(written.received());
+            quotas.proposed.release(written.proposed());
+            quotas.incoming.release(written.received());
         }
     }
 }

@@ -23,9 +23,9 @@ class SnapshotScheduleTest {
     }
 
     private static SnapshotSchedule schedule(NodeConfig config, long spareBytes, SnapshotMetadata recovered) {
-        LogSizeLimits allowance = new LogSizeLimits(NodeConfigs.settingsOf(config), () -> spareBytes);
-        allowance.tick();
-        return new SnapshotSchedule(NodeConfigs.settingsOf(config), allowance, recovered);
+        LogSizeLimits logLimits = new LogSizeLimits(NodeConfigs.settingsOf(config), () -> spareBytes);
+        logLimits.tick();
+        return new SnapshotSchedule(NodeConfigs.settingsOf(config), logLimits, recovered);
     }
 
     /** Applies entries of a state that keeps them all, and returns how many bytes its snapshots took together. */

@@ -15,8 +15,8 @@ public record RaftGroupLayout(int shards) {
     public static final String SHARDS = "tallies";
     public static final String PLAIN = "plain";
 
-    private static final Recipient<SideEffectCommand> SET =
-            new Recipient<>(SHARDS, SHARDS, SideEffectCommand.CODEC, order -> 0, -1);
+    private static final Recipient<EffectCommand> SET =
+            new Recipient<>(SHARDS, SHARDS, EffectCommand.CODEC, order -> 0, -1);
 
     /** Returns the number of groups, including any group that only receives messages. */
     public int groups() {
@@ -35,13 +35,13 @@ public record RaftGroupLayout(int shards) {
      * Returns the recipient that addresses the group with the given number. To address a shard, it uses the shard's
      * number as the key hash.
      */
-    Recipient<SideEffectCommand> recipient(int group) {
+    Recipient<EffectCommand> recipient(int group) {
         return group == shards
-                ? new Recipient<>(PLAIN, PLAIN, SideEffectCommand.CODEC, order -> 0, -1)
-                : new Recipient<>(SHARDS, SHARDS, SideEffectCommand.CODEC, SET.commandVersion(), group);
+                ? new Recipient<>(PLAIN, PLAIN, EffectCommand.CODEC, order -> 0, -1)
+                : new Recipient<>(SHARDS, SHARDS, EffectCommand.CODEC, SET.commandVersion(), group);
     }
 
-    Optional<SideEffectCommand> commandOf(Returned message) {
+    Optional<EffectCommand> commandOf(Returned message) {
         return message.commandFor(SET).or(() -> message.commandFor(recipient(shards)));
     }
 }

@@ -28,7 +28,7 @@ import java.util.function.Predicate;
 public final class SimulatedEventConsumer {
     /** The events received from one group. */
     private static final class Stream {
-        final NavigableMap<EffectId, SideEffectCountingStateMachine.Emitted> events = new TreeMap<>();
+        final NavigableMap<EffectId, EffectCountingStateMachine.Emitted> events = new TreeMap<>();
 
         /**
          * Whether the next event may repeat a sequence number that was already received. That is allowed after the
@@ -78,13 +78,13 @@ public final class SimulatedEventConsumer {
         bySource.values().forEach(stream -> stream.mayFallBack = true);
     }
 
-    public boolean hasGot(String group, SideEffectCountingStateMachine.Emitted event) {
+    public boolean hasGot(String group, EffectCountingStateMachine.Emitted event) {
         Stream stream = byGroup.get(group);
         return event.sequence() == 0 || (stream != null && stream.events.containsValue(event));
     }
 
     /** Returns the event publisher for a host's current process. */
-    public Publisher<SideEffectCountingStateMachine.Emitted> publisherOf(SimulatedMachine host) {
+    public Publisher<EffectCountingStateMachine.Emitted> publisherOf(SimulatedMachine host) {
         SimProcess process = Objects.requireNonNull(host.process());
         return events -> {
             if (held) {
@@ -114,13 +114,13 @@ public final class SimulatedEventConsumer {
         };
     }
 
-    private void take(Event<SideEffectCountingStateMachine.Emitted> event) {
+    private void take(Event<EffectCountingStateMachine.Emitted> event) {
         if (!isRightTime.test(event.time())) {
             processes.violated(Invariant.MAJORITY_TIME, event + " has the time of a wrong clock");
         }
         Stream stream = bySource.computeIfAbsent(event.source(), source -> new Stream());
         byGroup.put(event.group(), stream);
-        Map.Entry<EffectId, SideEffectCountingStateMachine.Emitted> last = stream.events.lastEntry();
+        Map.Entry<EffectId, EffectCountingStateMachine.Emitted> last = stream.events.lastEntry();
         long expected = last == null ? 1 : last.getValue().sequence() + 1;
         long sequence = event.value().sequence();
         if (last != null && !event.id().isAfter(last.getKey())) {

@@ -4,7 +4,7 @@ import dev.coracle.Member;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.cluster.RaftGroupTracker;
-import dev.coracle.testkit.internal.effects.SideEffectCommand;
+import dev.coracle.testkit.internal.effects.EffectCommand;
 import dev.coracle.testkit.internal.effects.SimulatedEventConsumer;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
@@ -16,7 +16,7 @@ import java.util.SplittableRandom;
  * A test that makes the wall clock of the current or next leader wrong by one year. The cluster must be healthy, so
  * that the majority of members with correct clocks can overrule the wrong clock.
  */
-record ClockSkewScenario(OutboxClusterFixture shape, OutboxAndTimerWorkload load, SimulatedEventConsumer receiver) {
+record ClockSkewScenario(OutboxClusterFixture shape, EffectWorkload load, SimulatedEventConsumer receiver) {
     private static final Duration ERROR = Duration.ofDays(365);
 
     /**
@@ -25,7 +25,7 @@ record ClockSkewScenario(OutboxClusterFixture shape, OutboxAndTimerWorkload load
      * @param meanwhile runs the client load for a while
      */
     void run(SplittableRandom random, Runnable meanwhile) {
-        RaftGroupTracker<SideEffectCommand, Long> group = shape.groups().get(0);
+        RaftGroupTracker<EffectCommand, Long> group = shape.groups().get(0);
         if (shape.groups().stream().anyMatch(each -> votersOf(each).size() < 3)) {
             return;
         }
@@ -45,7 +45,7 @@ record ClockSkewScenario(OutboxClusterFixture shape, OutboxAndTimerWorkload load
                 && group.onMember(victim, "Raft.transferLeadership/1", raft -> raft.transferLeadership(raft.id()))) {
             processes.runUntil(() -> group.leader() == victim, SimulationTimeouts.REQUEST_TIMEOUT);
         }
-        var unused = load.propose(victim, 0, new SideEffectCommand(SideEffectCommand.Kind.EVENT, 0, 0, 0, 0));
+        var unused = load.propose(victim, 0, new EffectCommand(EffectCommand.Kind.EVENT, 0, 0, 0, 0));
         meanwhile.run();
         CommonSimulationSteps.require(
                 Invariant.MAJORITY_TIME,
@@ -56,7 +56,7 @@ record ClockSkewScenario(OutboxClusterFixture shape, OutboxAndTimerWorkload load
     }
 
     /** Returns the hosts of the group's running voters. */
-    private static List<Integer> votersOf(RaftGroupTracker<SideEffectCommand, Long> group) {
+    private static List<Integer> votersOf(RaftGroupTracker<EffectCommand, Long> group) {
         return group.leader() < 0
                 ? List.of()
                 : group.members(group.leader()).stream()

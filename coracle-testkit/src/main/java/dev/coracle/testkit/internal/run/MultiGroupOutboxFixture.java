@@ -14,9 +14,9 @@ import dev.coracle.testkit.internal.cluster.HostedGroupTracker;
 import dev.coracle.testkit.internal.cluster.MultiGroupCluster;
 import dev.coracle.testkit.internal.cluster.SimulatedDeployment;
 import dev.coracle.testkit.internal.cluster.SimulatedOperator;
+import dev.coracle.testkit.internal.effects.EffectCommand;
+import dev.coracle.testkit.internal.effects.EffectCountingStateMachine;
 import dev.coracle.testkit.internal.effects.RaftGroupLayout;
-import dev.coracle.testkit.internal.effects.SideEffectCommand;
-import dev.coracle.testkit.internal.effects.SideEffectCountingStateMachine;
 import dev.coracle.testkit.internal.world.SimProcess;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.io.ByteArrayInputStream;
@@ -27,14 +27,14 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the {@link SideEffectCountingStateMachine} state machines of a {@link RaftGroupLayout} on a cluster of multi-group hosts. */
+/** Runs the {@link EffectCountingStateMachine} state machines of a {@link RaftGroupLayout} on a cluster of multi-group hosts. */
 final class MultiGroupOutboxFixture implements OutboxClusterFixture {
     private final MultiGroupCluster cluster;
     private final SimulationEnvironment processes;
     private final Choices choices;
     private final RaftGroupLayout layout;
     private final @Nullable ReplicaPlacementScenario placement;
-    private final List<HostedGroupTracker<SideEffectCommand, Long>> groups = new ArrayList<>();
+    private final List<HostedGroupTracker<EffectCommand, Long>> groups = new ArrayList<>();
     private final SimProcess outside;
     private @Nullable HostClient client;
 
@@ -57,8 +57,7 @@ final class MultiGroupOutboxFixture implements OutboxClusterFixture {
                     .segmentBytes(16_384)
                     .applicationVersion(choices.since())
                     .publisher(
-                            SideEffectCountingStateMachine.TOPIC,
-                            choices.receiver().publisherOf(host));
+                            EffectCountingStateMachine.TOPIC, choices.receiver().publisherOf(host));
             if (placement != null) {
                 // Synchronize this host's wall clock explicitly. Normally that is a side effect of starting a state
                 // machine that uses events, messages or timers, but this host may never get one.
@@ -67,8 +66,8 @@ final class MultiGroupOutboxFixture implements OutboxClusterFixture {
             }
         });
         for (int number = 0; number < layout.groups(); number++) {
-            HostedGroupTracker<SideEffectCommand, Long> group =
-                    cluster.newGroup(layout.nameOf(number), SideEffectCommand.CODEC, Codec.int64());
+            HostedGroupTracker<EffectCommand, Long> group =
+                    cluster.newGroup(layout.nameOf(number), EffectCommand.CODEC, Codec.int64());
             if (choices.onDisk() && number < layout.shards()) {
                 group.setDiskMachines(new DiskStateMachineFactory(processes, random.split(), group::directory));
             }
@@ -83,17 +82,17 @@ final class MultiGroupOutboxFixture implements OutboxClusterFixture {
         outside = processes.bootClient();
     }
 
-    private GroupType<SideEffectCommand, Long, SideEffectCountingStateMachine> type(int group) {
+    private GroupType<EffectCommand, Long, EffectCountingStateMachine> type(int group) {
         boolean plain = group == layout.shards();
         List<String> names = groups.stream().map(HostedGroupTracker::name).toList();
-        GroupType<SideEffectCommand, Long, SideEffectCountingStateMachine> type =
-                GroupType.<SideEffectCommand, Long, SideEffectCountingStateMachine>of(
+        GroupType<EffectCommand, Long, EffectCountingStateMachine> type =
+                GroupType.<EffectCommand, Long, EffectCountingStateMachine>of(
                                 plain ? RaftGroupLayout.PLAIN : RaftGroupLayout.SHARDS,
-                                name -> SideEffectCountingStateMachine.of(
+                                name -> EffectCountingStateMachine.of(
                                         choices.rules(), names.indexOf(name), choices.onDisk()),
-                                SideEffectCommand.CODEC,
+                                EffectCommand.CODEC,
                                 Codec.int64())
-                        .commandCheck(SideEffectCommand::check)
+                        .commandCheck(EffectCommand::check)
                         .snapshotEntries(choices.snapshotEntries())
                         .catchUpEntries(choices.catchUpEntries())
                         .effectsSince(plain ? 0 : choices.since())
@@ -108,7 +107,7 @@ final class MultiGroupOutboxFixture implements OutboxClusterFixture {
     }
 
     @Override
-    public List<HostedGroupTracker<SideEffectCommand, Long>> groups() {
+    public List<HostedGroupTracker<EffectCommand, Long>> groups() {
         return groups;
     }
 
@@ -128,7 +127,7 @@ final class MultiGroupOutboxFixture implements OutboxClusterFixture {
     }
 
     @Override
-    public RaftClient<SideEffectCommand, Long> client(int group) {
+    public RaftClient<EffectCommand, Long> client(int group) {
         return hosts().client(layout.nameOf(group), type(group));
     }
 

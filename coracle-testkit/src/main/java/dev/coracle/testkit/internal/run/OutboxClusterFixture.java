@@ -5,19 +5,19 @@ import dev.coracle.effects.EffectsControl;
 import dev.coracle.testkit.internal.cluster.RaftGroupTracker;
 import dev.coracle.testkit.internal.cluster.SimulatedDeployment;
 import dev.coracle.testkit.internal.cluster.SimulatedOperator;
-import dev.coracle.testkit.internal.effects.SideEffectCommand;
-import dev.coracle.testkit.internal.effects.SideEffectCountingStateMachine;
+import dev.coracle.testkit.internal.effects.EffectCommand;
+import dev.coracle.testkit.internal.effects.EffectCountingStateMachine;
 import dev.coracle.testkit.internal.effects.SimulatedEventConsumer;
 import dev.coracle.testkit.internal.world.SimProcess;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** The cluster of an {@link OutboxAndTimerSimulation}, which consists of either standalone members or multi-group hosts. */
+/** The cluster of an {@link EffectSimulation}, which consists of either standalone members or multi-group hosts. */
 interface OutboxClusterFixture {
     /** The settings that were randomly chosen for a run. A limit of 0 means the default limit. */
     record Choices(
-            SideEffectCountingStateMachine.Rules rules,
+            EffectCountingStateMachine.Rules rules,
             SimulatedEventConsumer receiver,
             boolean onDisk,
             int snapshotEntries,
@@ -31,12 +31,12 @@ interface OutboxClusterFixture {
     /**
      * Returns the run's Raft groups. A group's position in the list is its number in the run's {@code RaftGroupLayout}.
      */
-    List<? extends RaftGroupTracker<SideEffectCommand, Long>> groups();
+    List<? extends RaftGroupTracker<EffectCommand, Long>> groups();
 
     /** Returns the process in which the remote client runs. */
     SimProcess clientProcess();
 
-    RaftClient<SideEffectCommand, Long> client(int group);
+    RaftClient<EffectCommand, Long> client(int group);
 
     /**
      * Returns the administrative API for a group's side effects (events, messages and timers). Its calls run in the

@@ -13,33 +13,33 @@ import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.cluster.SimulatedDeployment;
 import dev.coracle.testkit.internal.cluster.SimulatedOperator;
 import dev.coracle.testkit.internal.cluster.SingleGroupCluster;
-import dev.coracle.testkit.internal.effects.SideEffectCommand;
-import dev.coracle.testkit.internal.effects.SideEffectCountingStateMachine;
+import dev.coracle.testkit.internal.effects.EffectCommand;
+import dev.coracle.testkit.internal.effects.EffectCountingStateMachine;
 import dev.coracle.testkit.internal.world.SimProcess;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** Runs one {@link SideEffectCountingStateMachine} state machine on a cluster of standalone members. */
+/** Runs one {@link EffectCountingStateMachine} state machine on a cluster of standalone members. */
 final class SingleGroupOutboxFixture implements OutboxClusterFixture {
-    private final SingleGroupCluster<SideEffectCommand, Long> cluster;
+    private final SingleGroupCluster<EffectCommand, Long> cluster;
     private final SimulationEnvironment processes;
     private final SimProcess outside;
-    private @Nullable RaftClient<SideEffectCommand, Long> client;
+    private @Nullable RaftClient<EffectCommand, Long> client;
     private @Nullable ClusterClient console;
 
     SingleGroupOutboxFixture(SimulationEnvironment processes, Choices choices, SplittableRandom random) {
         this.processes = processes;
         cluster = new SingleGroupCluster<>(
                 processes,
-                SideEffectCommand.CODEC,
+                EffectCommand.CODEC,
                 Codec.int64(),
-                host -> SideEffectCountingStateMachine.of(choices.rules(), 0, false),
+                host -> EffectCountingStateMachine.of(choices.rules(), 0, false),
                 builder -> builder);
         cluster.setBuilders((host, machine) -> {
-            RaftBuilder<SideEffectCommand, Long, StateMachine<SideEffectCommand, Long>> builder = Raft.builder(
-                            machine, SideEffectCommand.CODEC, Codec.int64())
+            RaftBuilder<EffectCommand, Long, StateMachine<EffectCommand, Long>> builder = Raft.builder(
+                            machine, EffectCommand.CODEC, Codec.int64())
                     .snapshotEntries(choices.snapshotEntries())
                     .catchUpEntries(choices.catchUpEntries())
                     .heartbeatTicks(3)
@@ -47,8 +47,7 @@ final class SingleGroupOutboxFixture implements OutboxClusterFixture {
                     .effectsSince(choices.since())
                     .keepKeys(choices.keepKeys())
                     .publisher(
-                            SideEffectCountingStateMachine.TOPIC,
-                            choices.receiver().publisherOf(host));
+                            EffectCountingStateMachine.TOPIC, choices.receiver().publisherOf(host));
             return choices.maxEffectBytes() == 0 ? builder : builder.maxEffectBytes(choices.maxEffectBytes());
         });
         if (choices.onDisk()) {
@@ -63,7 +62,7 @@ final class SingleGroupOutboxFixture implements OutboxClusterFixture {
     }
 
     @Override
-    public List<SingleGroupCluster<SideEffectCommand, Long>> groups() {
+    public List<SingleGroupCluster<EffectCommand, Long>> groups() {
         return List.of(cluster);
     }
 
@@ -73,9 +72,9 @@ final class SingleGroupOutboxFixture implements OutboxClusterFixture {
     }
 
     @Override
-    public RaftClient<SideEffectCommand, Long> client(int group) {
+    public RaftClient<EffectCommand, Long> client(int group) {
         if (client == null) {
-            client = RaftClient.builder(SideEffectCommand.CODEC, Codec.int64())
+            client = RaftClient.builder(EffectCommand.CODEC, Codec.int64())
                     .addresses(processes.addresses())
                     .requestTimeout(SimulationTimeouts.REQUEST_TIMEOUT)
                     .open(outside.world());

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * a timer. It omits the payloads, whose encodings may change. The digest function is part of the log format. Not
  * thread-safe.
  */
-final class DeterminismChecksumBuffer {
+final class EffectDigestBuffer {
     /**
      * The maximum number of buffered checksums. Each covers the events, messages and timers of one command. The limit
      * is reached only if the leader keeps appending commands without logging their checksums. The buffered checksums
@@ -81,7 +81,7 @@ final class DeterminismChecksumBuffer {
      * Returns whether an event or message may be delivered, or a timer fired. This requires that the log contains the
      * digest of the command that created it. Always returns true if the group does not use digests.
      */
-    boolean covers(PendingSideEffect effect) {
+    boolean covers(PendingEffect effect) {
         return !isOn() || effect.id().index() <= recorded;
     }
 
@@ -128,15 +128,15 @@ final class DeterminismChecksumBuffer {
      * Builds a log entry with a digest (hash) of all events, messages and timers that no logged digest covers yet.
      * Returns null if there is nothing to cover.
      */
-    OutboxAndTimerLogEntry.@Nullable Digest next(int applicationVersion) {
-        return !isOpen() ? null : new OutboxAndTimerLogEntry.Digest(recorded, last, sumTo(last), applicationVersion);
+    EffectLogEntry.@Nullable Digest next(int applicationVersion) {
+        return !isOpen() ? null : new EffectLogEntry.Digest(recorded, last, sumTo(last), applicationVersion);
     }
 
     /**
      * Returns whether the range of entries that the given checksum covers starts right after the range of the last
      * logged checksum. If not, the given checksum is stale or a duplicate.
      */
-    boolean isNext(OutboxAndTimerLogEntry.Digest entry) {
+    boolean isNext(EffectLogEntry.Digest entry) {
         return isOn() && entry.after() == recorded;
     }
 
@@ -144,7 +144,7 @@ final class DeterminismChecksumBuffer {
      * Returns whether the events, messages and timers that this member has produced match the checksum in the given log
      * entry.
      */
-    boolean agreesWith(OutboxAndTimerLogEntry.Digest entry) {
+    boolean agreesWith(EffectLogEntry.Digest entry) {
         return sumTo(entry.last()) == entry.digest();
     }
 
@@ -163,7 +163,7 @@ final class DeterminismChecksumBuffer {
         last = Math.max(last, index);
     }
 
-    OutboxAndTimerSnapshotSection pin() {
+    EffectSnapshotSection pin() {
         long pinnedRecorded = recorded;
         long pinnedLast = last;
         List<OfCommand> pinned = List.copyOf(open);

@@ -18,12 +18,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Which differences between the calls of a command change its digest. The timers x and y exist, and s is a set of two shards. */
-class SideEffectCollectorTest {
+class EffectCollectorTest {
     private static final String MIXED =
             "cancel y; send s 1; emit b; at q 7; send s 0; cancel z; emit a; at p 5; cancel x";
 
-    private static OutboxAndTimerState after(int level, String calls) {
-        OutboxAndTimerState state = new OutboxAndTimerState();
+    private static EffectState after(int level, String calls) {
+        EffectState state = new EffectState();
         state.origin = new EventSourceIdentity(1, "sender", true, 9);
         state.outboxes.resolve("s", 2);
         state.digests.start(1);
@@ -34,9 +34,9 @@ class SideEffectCollectorTest {
         return state;
     }
 
-    private static void run(OutboxAndTimerState state, long index, String calls) {
-        SideEffectCollector<String> effects =
-                new SideEffectCollector<>(state, Codec.utf8(), EntryInfo.of(index, Instant.EPOCH), 1);
+    private static void run(EffectState state, long index, String calls) {
+        EffectCollector<String> effects =
+                new EffectCollector<>(state, Codec.utf8(), EntryInfo.of(index, Instant.EPOCH), 1);
         for (String call : calls.split("; ", -1)) {
             String[] words = call.split(" ", -1);
             long number = words.length > 2 ? Long.parseLong(words[2]) : -1;
@@ -53,7 +53,7 @@ class SideEffectCollectorTest {
         state.digests.endEntry(index);
     }
 
-    private static String snapshot(OutboxAndTimerState state) throws IOException {
+    private static String snapshot(EffectState state) throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         state.pin().writeTo(out);
         return HexFormat.of().formatHex(out.toByteArray());
@@ -101,7 +101,7 @@ class SideEffectCollectorTest {
     /** The expected bytes are stored in logs and snapshots, so they must never change. */
     @Test
     void theFormatsOfLevel9() throws IOException {
-        byte[] entry = new OutboxAndTimerLogEntry.StartNormalizing().encode();
+        byte[] entry = new EffectLogEntry.StartNormalizing().encode();
         assertThat(entry).containsExactly(4, 17);
         assertThat(EntryEnvelope.RequireVersion.in(entry)).isEqualTo(CompatibilityVersion.NORMALIZED_EFFECTS);
 
@@ -119,7 +119,7 @@ class SideEffectCollectorTest {
                 00000000000000
                 """.replace("\n", "");
         assertThat(snapshot(after(9, MIXED))).isEqualTo(fixture);
-        OutboxAndTimerState restored = new OutboxAndTimerState();
+        EffectState restored = new EffectState();
         restored.restore(new ByteArrayInputStream(HexFormat.of().parseHex(fixture)));
         assertThat(restored.isNormalizing()).isTrue();
         assertThat(snapshot(restored)).isEqualTo(fixture);

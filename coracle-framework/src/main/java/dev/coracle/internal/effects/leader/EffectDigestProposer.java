@@ -1,7 +1,7 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
-import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.EffectLogEntry;
+import dev.coracle.internal.effects.state.EffectState;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * Members use the digests to verify that they all produced the same ones. One digest entry is in flight at a time. Used
  * only on the leader's worker thread.
  */
-public final class DeterminismChecksumProposer {
+public final class EffectDigestProposer {
     /**
      * How long to collect commands that produced no events, messages or timers before logging one checksum for all of
      * them. The delay is harmless, because no delivery is waiting for that checksum.
@@ -31,21 +31,21 @@ public final class DeterminismChecksumProposer {
      */
     private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    private final OutboxAndTimerState state;
+    private final EffectState state;
     private final boolean logsOutcomes;
     private final int applicationVersion;
-    private final OutboxAndTimerEntryProposer proposals;
-    private final OutboxAndTimerThread worker;
+    private final EffectEntryProposer proposals;
+    private final EffectThread worker;
     private boolean proposing;
     private boolean collecting;
     private boolean collected;
 
-    public DeterminismChecksumProposer(
-            OutboxAndTimerState state,
+    public EffectDigestProposer(
+            EffectState state,
             boolean logsOutcomes,
             int applicationVersion,
-            OutboxAndTimerEntryProposer proposals,
-            OutboxAndTimerThread worker) {
+            EffectEntryProposer proposals,
+            EffectThread worker) {
         this.state = state;
         this.logsOutcomes = logsOutcomes;
         this.applicationVersion = applicationVersion;
@@ -60,7 +60,7 @@ public final class DeterminismChecksumProposer {
      *     digest becomes due
      */
     void advance(Runnable again) {
-        OutboxAndTimerLogEntry.Digest next = proposing ? null : state.nextDigest(applicationVersion);
+        EffectLogEntry.Digest next = proposing ? null : state.nextDigest(applicationVersion);
         if (next == null) {
             return;
         }
@@ -89,7 +89,7 @@ public final class DeterminismChecksumProposer {
     }
 
     private void restIfBusy(Runnable then) {
-        OutboxAndTimerLogEntry.Digest next = logsOutcomes ? state.nextDigest(applicationVersion) : null;
+        EffectLogEntry.Digest next = logsOutcomes ? state.nextDigest(applicationVersion) : null;
         if (next != null && next.digest() != 0) {
             worker.schedule(then, REST_NANOS);
         } else {

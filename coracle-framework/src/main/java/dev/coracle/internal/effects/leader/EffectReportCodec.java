@@ -8,7 +8,7 @@ import dev.coracle.effects.GapReport;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.effects.state.PendingSideEffect;
+import dev.coracle.internal.effects.state.PendingEffect;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,8 +19,8 @@ import java.util.TreeMap;
  * Encodes and decodes the reports about a group's events, messages and timers. Each decoder ignores trailing bytes, so
  * that later versions can add fields.
  */
-public final class OutboxAndTimerReportCodec {
-    private OutboxAndTimerReportCodec() {}
+public final class EffectReportCodec {
+    private EffectReportCodec() {}
 
     static void write(EffectsStatus status, ByteWriter out) {
         out.bool(status.active())
@@ -31,7 +31,7 @@ public final class OutboxAndTimerReportCodec {
                     .text(backlog.name())
                     .int64(backlog.count())
                     .int64(backlog.age().toMillis());
-            PendingSideEffect.writeId(backlog.newest(), PendingSideEffect.writeId(backlog.oldest(), out))
+            PendingEffect.writeId(backlog.newest(), PendingEffect.writeId(backlog.oldest(), out))
                     .text(backlog.problem());
         }
         out.int64(status.timers())
@@ -62,8 +62,8 @@ public final class OutboxAndTimerReportCodec {
                     in.text("name"),
                     in.int64("count"),
                     Duration.ofMillis(in.int64("age")),
-                    PendingSideEffect.readId(in),
-                    PendingSideEffect.readId(in),
+                    PendingEffect.readId(in),
+                    PendingEffect.readId(in),
                     in.text("problem")));
         }
         long timers = in.int64("timers");
@@ -137,8 +137,8 @@ public final class OutboxAndTimerReportCodec {
     private static void writeGaps(List<Gap> gaps, ByteWriter out) {
         out.int32(gaps.size());
         for (Gap gap : gaps) {
-            PendingSideEffect.writeId(gap.delivered(), out.text(gap.sender()).text(gap.recipient()));
-            PendingSideEffect.writeId(gap.received(), out).text(gap.text());
+            PendingEffect.writeId(gap.delivered(), out.text(gap.sender()).text(gap.recipient()));
+            PendingEffect.writeId(gap.received(), out).text(gap.text());
         }
     }
 
@@ -148,8 +148,8 @@ public final class OutboxAndTimerReportCodec {
             gaps.add(new Gap(
                     in.text("sender"),
                     in.text("recipient"),
-                    PendingSideEffect.readId(in),
-                    PendingSideEffect.readId(in),
+                    PendingEffect.readId(in),
+                    PendingEffect.readId(in),
                     in.text("text")));
         }
         return gaps;

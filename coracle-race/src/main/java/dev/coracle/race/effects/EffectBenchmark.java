@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * The benchmark for events, messages and timers. It runs members or hosts with on-disk logs in this process, and
  * alternates between two workloads to compare them.
  */
-final class OutboxAndTimerBenchmark implements AutoCloseable {
+final class EffectBenchmark implements AutoCloseable {
     private static final int IN_FLIGHT = 1024;
     private static final int SHARDS = 16;
     private static final int TIMERS_PER_FILL = 1_000;
@@ -73,7 +73,7 @@ final class OutboxAndTimerBenchmark implements AutoCloseable {
     private volatile @Nullable Throwable failure;
     private long numbers;
 
-    OutboxAndTimerBenchmark(Path directory, CommonBenchmarkOptions options) {
+    EffectBenchmark(Path directory, CommonBenchmarkOptions options) {
         this.directory = directory;
         this.options = options;
     }

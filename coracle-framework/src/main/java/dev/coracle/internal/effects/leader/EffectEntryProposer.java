@@ -1,9 +1,9 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
+import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.settings.CompatibilityVersion;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.node.RaftNode;
@@ -14,17 +14,16 @@ import org.jspecify.annotations.Nullable;
  * Proposes the framework's own entries about events, messages and timers, as well as empty barrier entries, to a
  * group's Raft node. Proposals fail unless this member is the leader. Thread-safe.
  */
-public record OutboxAndTimerEntryProposer(
-        DeferredRaftNodeReference node, MemberClockAndTimeouts timing, EntryTimestampClock clock) {
+public record EffectEntryProposer(DeferredRaftNodeReference node, MemberTiming timing, EntryTimestampClock clock) {
     long nowMillis() {
         return clock.nowMillis();
     }
 
-    void propose(OutboxAndTimerLogEntry entry, Reply<@Nullable Object> reply) {
+    void propose(EffectLogEntry entry, Reply<@Nullable Object> reply) {
         propose(entry, timing.requestDeadlineNanos(), reply);
     }
 
-    void propose(OutboxAndTimerLogEntry entry, long deadlineNanos, Reply<@Nullable Object> reply) {
+    void propose(EffectLogEntry entry, long deadlineNanos, Reply<@Nullable Object> reply) {
         propose(entry.encode(), deadlineNanos, reply);
     }
 

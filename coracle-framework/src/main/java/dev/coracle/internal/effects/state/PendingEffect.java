@@ -19,7 +19,7 @@ import java.nio.charset.StandardCharsets;
  */
 // An array component is harmless in this record, because equals() is never called.
 @SuppressWarnings("ArrayRecordComponent")
-public record PendingSideEffect(EffectId id, long timeMillis, String name, byte[] payload) {
+public record PendingEffect(EffectId id, long timeMillis, String name, byte[] payload) {
     /**
      * The estimated heap overhead of an item: this object, its ID, the payload's array header, and its slot in a list.
      */
@@ -57,8 +57,8 @@ public record PendingSideEffect(EffectId id, long timeMillis, String name, byte[
         out.write(payload);
     }
 
-    static PendingSideEffect read(DataInputStream in) throws IOException {
-        return new PendingSideEffect(readId(in), in.readLong(), nameOf(readBytes(in)), readBytes(in));
+    static PendingEffect read(DataInputStream in) throws IOException {
+        return new PendingEffect(readId(in), in.readLong(), nameOf(readBytes(in)), readBytes(in));
     }
 
     private static byte[] readBytes(DataInputStream in) throws IOException {

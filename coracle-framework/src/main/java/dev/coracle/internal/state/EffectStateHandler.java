@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  * The interface through which a {@link ReplicatedState} applies, snapshots and restores its replicated effects (events, timers
  * and messages). Methods are called on the applier thread unless stated otherwise.
  */
-public interface OutboxAndTimerStateHandler<C, R extends @Nullable Object> {
+public interface EffectStateHandler<C, R extends @Nullable Object> {
     /**
-     * The callbacks through which an {@code OutboxAndTimerStateHandler} runs application code: commands, and the
+     * The callbacks through which an {@code EffectStateHandler} runs application code: commands, and the
      * handlers for messages that were returned to their sender. The callbacks must refuse log entries that an operator
      * has chosen to skip, and record any exception that the application code throws.
      */

@@ -1,23 +1,23 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.EffectState;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Publishes a group's events, sends its messages and fires its timers, while this member is the group's leader. Each
  * time it is woken, it checks once for all such work. Thread-safe.
  */
-public final class OutboxAndTimerProcessor {
-    private final OutboxAndTimerEnablementPolicy beginPolicy;
+public final class EffectProcessor {
+    private final EffectEnablementPolicy beginPolicy;
     private final MessageRecipientIdRecorder addresses;
     private final OutboxDispatcher dispatcher;
     private final DueTimerProposer timers;
     private final RequiredVersionProposer version;
-    private final ChecksumMismatchResolver changes;
-    private final DeterminismChecksumProposer digests;
+    private final ChecksumMismatchResolver mismatches;
+    private final EffectDigestProposer digests;
     private final IdempotencyKeyExpirer keys;
-    private final OutboxAndTimerEntryProposer proposals;
-    private final OutboxAndTimerThread worker;
+    private final EffectEntryProposer proposals;
+    private final EffectThread worker;
     private final AtomicBoolean turnIsDue = new AtomicBoolean();
     private final Runnable again = this::wake;
 
@@ -34,23 +34,23 @@ public final class OutboxAndTimerProcessor {
     private boolean catchingUp;
     private boolean activating;
 
-    public OutboxAndTimerProcessor(
-            OutboxAndTimerEnablementPolicy beginPolicy,
+    public EffectProcessor(
+            EffectEnablementPolicy beginPolicy,
             MessageRecipientIdRecorder addresses,
             OutboxDispatcher dispatcher,
             DueTimerProposer timers,
             RequiredVersionProposer version,
-            ChecksumMismatchResolver changes,
-            DeterminismChecksumProposer digests,
+            ChecksumMismatchResolver mismatches,
+            EffectDigestProposer digests,
             IdempotencyKeyExpirer keys,
-            OutboxAndTimerEntryProposer proposals,
-            OutboxAndTimerThread worker) {
+            EffectEntryProposer proposals,
+            EffectThread worker) {
         this.beginPolicy = beginPolicy;
         this.addresses = addresses;
         this.dispatcher = dispatcher;
         this.timers = timers;
         this.version = version;
-        this.changes = changes;
+        this.mismatches = mismatches;
         this.digests = digests;
         this.keys = keys;
         this.proposals = proposals;
@@ -71,7 +71,7 @@ public final class OutboxAndTimerProcessor {
      * Wakes the leader's worker thread if a change to the group's pending side effects (events, messages and timers)
      * has created work for it. Most changes to idempotency keys create none.
      */
-    public void onChange(OutboxAndTimerState.Sizes sizes) {
+    public void onChange(EffectState.Sizes sizes) {
         if (leadingTerm != 0 && (sizes.backlog() + sizes.timers() > 0 || keys.hasWork() || version.hasWork())) {
             wake();
         }
@@ -100,7 +100,7 @@ public final class OutboxAndTimerProcessor {
                     failure -> endActivation(proposals.timing().electionNanos())));
         }
         version.advance(again);
-        if (changes.withholdsEffects()) {
+        if (mismatches.withholdsEffects()) {
             return;
         }
         digests.advance(again);

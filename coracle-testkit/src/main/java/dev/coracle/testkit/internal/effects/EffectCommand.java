@@ -5,7 +5,7 @@ import dev.coracle.CommandRefusedException;
 import java.nio.ByteBuffer;
 
 /**
- * A command for the {@link SideEffectCountingStateMachine} state machine.
+ * A command for the {@link EffectCountingStateMachine} state machine.
  *
  * @param subject depends on the kind: a client command's idempotency key (or 0), a timer's name, or the number of the
  *     other group for a message or refund
@@ -13,7 +13,7 @@ import java.nio.ByteBuffer;
  * @param hops the maximum length of the chain of further timers and messages that this command may cause
  * @param seed the random seed that selects the command's events, messages and timers
  */
-public record SideEffectCommand(Kind kind, int subject, int sequence, int hops, int seed) {
+public record EffectCommand(Kind kind, int subject, int sequence, int hops, int seed) {
     /** The kinds of command. Each is encoded as its ordinal. */
     public enum Kind {
         /** An ordinary client command. */
@@ -43,10 +43,10 @@ public record SideEffectCommand(Kind kind, int subject, int sequence, int hops, 
         REFUND
     }
 
-    public static final Codec<SideEffectCommand> CODEC = Codec.of(SideEffectCommand::encode, SideEffectCommand::decode);
+    public static final Codec<EffectCommand> CODEC = Codec.of(EffectCommand::encode, EffectCommand::decode);
 
     /** A command that has no side effects (events, messages and timers). */
-    public static final SideEffectCommand NOTHING = new SideEffectCommand(Kind.WORK, 0, 0, 0, 0);
+    public static final EffectCommand NOTHING = new EffectCommand(Kind.WORK, 0, 0, 0, 0);
 
     /** Validates this command, and refuses half of the commands of kind {@code UNWANTED}. */
     public void check() {
@@ -66,8 +66,8 @@ public record SideEffectCommand(Kind kind, int subject, int sequence, int hops, 
                 .array();
     }
 
-    private static SideEffectCommand decode(byte[] bytes) {
+    private static EffectCommand decode(byte[] bytes) {
         ByteBuffer in = ByteBuffer.wrap(bytes);
-        return new SideEffectCommand(Kind.values()[in.getInt()], in.getInt(), in.getInt(), in.getInt(), in.getInt());
+        return new EffectCommand(Kind.values()[in.getInt()], in.getInt(), in.getInt(), in.getInt(), in.getInt());
     }
 }

@@ -10,8 +10,8 @@ import dev.coracle.effects.Once;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.check.CallDeadlineChecker;
-import dev.coracle.testkit.internal.effects.SideEffectCommand;
-import dev.coracle.testkit.internal.effects.SideEffectCountingStateMachine;
+import dev.coracle.testkit.internal.effects.EffectCommand;
+import dev.coracle.testkit.internal.effects.EffectCountingStateMachine;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,19 +21,19 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The simulated clients and operators of an {@link OutboxAndTimerSimulation}. The clients check that all requests with the same
+ * The simulated clients and operators of an {@link EffectSimulation}. The clients check that all requests with the same
  * idempotency key have the same outcome.
  */
-final class OutboxAndTimerWorkload {
+final class EffectWorkload {
     /** A command with an idempotency key, which clients retry. */
     private static final class Keyed {
         final int group;
-        final SideEffectCommand order;
+        final EffectCommand order;
 
         @Nullable
         Object outcome;
 
-        Keyed(int group, SideEffectCommand order) {
+        Keyed(int group, EffectCommand order) {
             this.group = group;
             this.order = order;
         }
@@ -42,13 +42,13 @@ final class OutboxAndTimerWorkload {
     private final OutboxClusterFixture shape;
     private final SimulationEnvironment processes;
     private final CallDeadlineChecker calls;
-    private final SideEffectCountingStateMachine.Rules rules;
+    private final EffectCountingStateMachine.Rules rules;
     private final List<Keyed> keyed = new ArrayList<>();
     private int keys;
     private int operations;
     private int done;
 
-    OutboxAndTimerWorkload(OutboxClusterFixture shape, SideEffectCountingStateMachine.Rules rules) {
+    EffectWorkload(OutboxClusterFixture shape, EffectCountingStateMachine.Rules rules) {
         this.shape = shape;
         this.rules = rules;
         processes = shape.cluster().processes();
@@ -88,9 +88,9 @@ final class OutboxAndTimerWorkload {
         }
     }
 
-    private static SideEffectCommand anyOrder(int key, SplittableRandom random) {
-        return new SideEffectCommand(
-                random.nextInt(8) == 0 ? SideEffectCommand.Kind.DOOMED : SideEffectCommand.Kind.WORK,
+    private static EffectCommand anyOrder(int key, SplittableRandom random) {
+        return new EffectCommand(
+                random.nextInt(8) == 0 ? EffectCommand.Kind.DOOMED : EffectCommand.Kind.WORK,
                 key,
                 0,
                 3,
@@ -101,8 +101,8 @@ final class OutboxAndTimerWorkload {
      * Proposes a command through the replica on {@code host}, or through the remote client if that replica is not
      * running.
      */
-    CompletableFuture<Long> propose(int host, int group, SideEffectCommand order) {
-        Raft<SideEffectCommand, Long, ?> member = shape.groups().get(group).member(host);
+    CompletableFuture<Long> propose(int host, int group, EffectCommand order) {
+        Raft<EffectCommand, Long, ?> member = shape.groups().get(group).member(host);
         return counted(
                 member == null
                         ? calls.make(
@@ -124,7 +124,7 @@ final class OutboxAndTimerWorkload {
     }
 
     private void propose(int host, Keyed request, SplittableRandom random) {
-        Raft<SideEffectCommand, Long, ?> member = random.nextInt(3) == 0
+        Raft<EffectCommand, Long, ?> member = random.nextInt(3) == 0
                 ? null
                 : shape.groups().get(request.group).member(host);
         boolean inSession = random.nextInt(4) == 0;
@@ -132,7 +132,7 @@ final class OutboxAndTimerWorkload {
         // Any session ID will do, because requests with an idempotency key are deduplicated by that key rather than by
         // their session.
         SessionId session = new SessionId(1, 1);
-        Supplier<Proposer<SideEffectCommand, Long>> proposer = () -> {
+        Supplier<Proposer<EffectCommand, Long>> proposer = () -> {
             if (member != null) {
                 return inSession ? member.session(session, 1) : member;
             }
@@ -167,7 +167,7 @@ final class OutboxAndTimerWorkload {
      * a message loss or a restore, and change nothing at other times.
      */
     private void operate(int host, int group, SplittableRandom random) {
-        Raft<SideEffectCommand, Long, ?> member =
+        Raft<EffectCommand, Long, ?> member =
                 random.nextBoolean() ? null : shape.groups().get(group).member(host);
         int choice = random.nextInt(3);
         String other = rules.layout().nameOf(random.nextInt(rules.layout().groups()));

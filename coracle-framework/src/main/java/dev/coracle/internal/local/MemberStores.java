@@ -27,7 +27,7 @@ import java.nio.file.Path;
  * @param ending closing this handle prevents further changes to the checkpoint files. Close it before unlocking the
  *     data directory
  */
-public record MemberLogAndSnapshotStores(
+public record MemberStores(
         SnapshotStore snapshots,
         SnapshotStore streams,
         StateMachineSnapshotter machine,
@@ -42,14 +42,12 @@ public record MemberLogAndSnapshotStores(
     public static final long GROUP = 0;
 
     /** Returns the stores for a state machine that keeps its state on the heap. */
-    public static MemberLogAndSnapshotStores ofStreams(
-            SnapshotStore snapshots, StateMachine<?, ?> machine, LogOpener log) {
-        return new MemberLogAndSnapshotStores(
-                snapshots, snapshots, StateMachineSnapshotter.ofStreams(machine), log, () -> {});
+    public static MemberStores ofStreams(SnapshotStore snapshots, StateMachine<?, ?> machine, LogOpener log) {
+        return new MemberStores(snapshots, snapshots, StateMachineSnapshotter.ofStreams(machine), log, () -> {});
     }
 
     /** Returns the stores for a disk-based state machine whose files are under {@code directory}. */
-    public static MemberLogAndSnapshotStores ofCheckpoints(
+    public static MemberStores ofCheckpoints(
             DiskStateMachine<?, ?> machine,
             Disk disk,
             Path directory,
@@ -60,7 +58,7 @@ public record MemberLogAndSnapshotStores(
         CheckpointDirectories checkpoints = new CheckpointDirectories(disk, snapshots);
         DiskStateMachineLifecycle diskMachine =
                 new DiskStateMachineLifecycle(machine, disk, directory, checkpoints, member);
-        return new MemberLogAndSnapshotStores(
+        return new MemberStores(
                 CheckpointSnapshotStore.forNode(checkpoints),
                 CheckpointSnapshotStore.forStreams(checkpoints, member.worker()::execute),
                 diskMachine,

@@ -16,9 +16,9 @@ import dev.coracle.testkit.internal.cluster.RaftGroupTracker;
 import dev.coracle.testkit.internal.cluster.RemoteClient;
 import dev.coracle.testkit.internal.cluster.SimulatedDeployment;
 import dev.coracle.testkit.internal.cluster.SimulatedOperator;
+import dev.coracle.testkit.internal.effects.EffectCommand;
+import dev.coracle.testkit.internal.effects.EffectCountingStateMachine;
 import dev.coracle.testkit.internal.effects.RaftGroupLayout;
-import dev.coracle.testkit.internal.effects.SideEffectCommand;
-import dev.coracle.testkit.internal.effects.SideEffectCountingStateMachine;
 import dev.coracle.testkit.internal.effects.SimulatedEventConsumer;
 import dev.coracle.testkit.internal.nemesis.AddressReuseFaults;
 import dev.coracle.testkit.internal.nemesis.ExtraRequestSender;
@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * Simulates events, timers, messages and idempotency keys for one seed. The run uses standalone members or hosts, with
  * in-memory or on-disk state machines.
  */
-public final class OutboxAndTimerSimulation implements SeededSimulationRun {
+public final class EffectSimulation implements SeededSimulationRun {
     private static final Duration FAULTY_TIME = Duration.ofSeconds(3);
     private static final long MEAN_PAUSE_NANOS = 25_000_000;
     private static final long MAX_SKEW_MILLIS = 2_000;
@@ -67,7 +67,7 @@ public final class OutboxAndTimerSimulation implements SeededSimulationRun {
     private final RaftGroupLayout layout;
     private final SimulatedEventConsumer receiver;
     private final OutboxClusterFixture shape;
-    private final OutboxAndTimerWorkload load;
+    private final EffectWorkload load;
     private final CommonSimulationSteps steps;
     private final SimulatedOperator operator;
     private final RandomFaultInjector nemesis;
@@ -80,7 +80,7 @@ public final class OutboxAndTimerSimulation implements SeededSimulationRun {
     /** The scenario that moves replicas, or null if every group runs on all hosts. */
     private final ReplicaPlacementScenario.@Nullable Run moves;
 
-    public OutboxAndTimerSimulation(long seed, Options options) {
+    public EffectSimulation(long seed, Options options) {
         this(seed, options, false);
     }
 
@@ -90,7 +90,7 @@ public final class OutboxAndTimerSimulation implements SeededSimulationRun {
      * @param places whether each group runs on a configured number of hosts instead of on all hosts. If true, the seed
      *     must be odd, because even seeds use standalone members
      */
-    public OutboxAndTimerSimulation(long seed, Options options, boolean places) {
+    public EffectSimulation(long seed, Options options, boolean places) {
         this.seed = seed;
         plan = options.plan();
         random = new SplittableRandom(seed);
@@ -101,8 +101,8 @@ public final class OutboxAndTimerSimulation implements SeededSimulationRun {
         layout = new RaftGroupLayout(seed % 2 == 0 ? 0 : 2 + random.nextInt(2));
         receiver = new SimulatedEventConsumer(processes, random.split());
         isTight = random.nextInt(3) == 0;
-        SideEffectCountingStateMachine.Rules rules = new SideEffectCountingStateMachine.Rules(
-                layout, !isTight && random.nextInt(4) > 0, processes::violated);
+        EffectCountingStateMachine.Rules rules =
+                new EffectCountingStateMachine.Rules(layout, !isTight && random.nextInt(4) > 0, processes::violated);
         OutboxClusterFixture.Choices choices = new OutboxClusterFixture.Choices(
                 rules,
                 receiver,
@@ -116,7 +116,7 @@ public final class OutboxAndTimerSimulation implements SeededSimulationRun {
         shape = layout.shards() == 0
                 ? new SingleGroupOutboxFixture(processes, choices, random.split())
                 : new MultiGroupOutboxFixture(processes, choices, trial, random.split());
-        load = new OutboxAndTimerWorkload(shape, rules);
+        load = new EffectWorkload(shape, rules);
         SimulatedDeployment<?, ?> cluster = shape.cluster();
         steps = new CommonSimulationSteps(
                 cluster,
@@ -152,7 +152,7 @@ public final class OutboxAndTimerSimulation implements SeededSimulationRun {
             public void ask(int host, int times, SplittableRandom draws) {
                 for (int i = 0; i < times; i++) {
                     var unused = load.propose(
-                            host, group, new SideEffectCommand(SideEffectCommand.Kind.WORK, 0, 0, 1, draws.nextInt()));
+                            host, group, new EffectCommand(EffectCommand.Kind.WORK, 0, 0, 1, draws.nextInt()));
                 }
             }
 
@@ -167,13 +167,13 @@ public final class OutboxAndTimerSimulation implements SeededSimulationRun {
      * that the group cannot deliver its events or messages, because its publisher or other groups are unavailable.
      */
     private void write(int host, int group, LongConsumer served) {
-        RaftGroupTracker<SideEffectCommand, Long> target = shape.groups().get(group);
+        RaftGroupTracker<EffectCommand, Long> target = shape.groups().get(group);
         RaftNode leader = target.leader() < 0 ? null : target.node(target.leader());
         long committed = leader == null ? 0 : leader.view().commit();
         if (target.member(host) != null) {
             target.calls()
                     .onEnd(
-                            load.propose(host, group, SideEffectCommand.NOTHING),
+                            load.propose(host, group, EffectCommand.NOTHING),
                             result -> served.accept(committed),
                             failure -> {
                                 if (isFull(failure)) {
@@ -267,15 +267,15 @@ public final class OutboxAndTimerSimulation implements SeededSimulationRun {
     }
 
     private List<String> pending() {
-        List<SideEffectCountingStateMachine> tallies = new ArrayList<>();
+        List<EffectCountingStateMachine> tallies = new ArrayList<>();
         List<String> pending = new ArrayList<>();
-        for (RaftGroupTracker<SideEffectCommand, Long> group : shape.groups()) {
-            Raft<SideEffectCommand, Long, ?> leader = group.leader() < 0 ? null : group.member(group.leader());
+        for (RaftGroupTracker<EffectCommand, Long> group : shape.groups()) {
+            Raft<EffectCommand, Long, ?> leader = group.leader() < 0 ? null : group.member(group.leader());
             var machine = leader == null ? null : group.machine(group.leader());
             if (leader == null || machine == null) {
                 return List.of("a leader of " + group.name());
             }
-            tallies.add((SideEffectCountingStateMachine) machine.machine());
+            tallies.add((EffectCountingStateMachine) machine.machine());
             EffectsStatus status = leader.effectsStatus();
             CommonSimulationSteps.require(
                     Invariant.MESSAGES_APPLY_ONCE,
@@ -313,7 +313,7 @@ public final class OutboxAndTimerSimulation implements SeededSimulationRun {
             CompletableFuture<Long> call = load.propose(
                     Math.max(0, shape.groups().get(0).leader()),
                     0,
-                    new SideEffectCommand(SideEffectCommand.Kind.EVENT, 0, 0, 0, 0));
+                    new EffectCommand(EffectCommand.Kind.EVENT, 0, 0, 0, 0));
             if (!processes.runUntilDone(call, SimulationTimeouts.REQUEST_TIMEOUT.multipliedBy(2))
                     || call.isCompletedExceptionally()) {
                 if (call.handle((result, failure) -> failure != null && isFull(failure))
@@ -338,7 +338,7 @@ public final class OutboxAndTimerSimulation implements SeededSimulationRun {
             var unused = load.propose(
                     Math.max(0, shape.groups().get(group).leader()),
                     group,
-                    new SideEffectCommand(SideEffectCommand.Kind.FLOOD, 0, messages, hops, 0));
+                    new EffectCommand(EffectCommand.Kind.FLOOD, 0, messages, hops, 0));
         }
     }
 

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * The meters for pending events, messages and timers. They cover either a single member, or the sum over a host's
  * groups of one type. The underlying state is replicated, so all replicas of a group report the same values.
  */
-final class OutboxAndTimerMeters {
+final class EffectMeters {
     private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
@@ -40,7 +40,7 @@ final class OutboxAndTimerMeters {
     private List<EffectsStatus> sample = List.of();
     private long sampledNanos = System.nanoTime() - FRESH_NANOS;
 
-    private OutboxAndTimerMeters(
+    private EffectMeters(
             Supplier<List<EffectsStatus>> groups, MeterRegistry registry, Tags tags, RegisteredMeters registrations) {
         this.groups = groups;
         this.registry = registry;
@@ -49,7 +49,7 @@ final class OutboxAndTimerMeters {
     }
 
     static void bind(Raft<?, ?, ?> member, MeterRegistry registry, Tags tags, RegisteredMeters registrations) {
-        new OutboxAndTimerMeters(() -> statusOf(member).toList(), registry, tags, registrations).bind();
+        new EffectMeters(() -> statusOf(member).toList(), registry, tags, registrations).bind();
     }
 
     static void bind(RaftHost host, MeterRegistry registry, Tags tags, RegisteredMeters registrations) {
@@ -61,7 +61,7 @@ final class OutboxAndTimerMeters {
                         .flatMap(replica -> statusOf(replica.getValue()))
                         .toList();
             };
-            new OutboxAndTimerMeters(groups, registry, tags.and("type", type), registrations).bind();
+            new EffectMeters(groups, registry, tags.and("type", type), registrations).bind();
         }
     }
 

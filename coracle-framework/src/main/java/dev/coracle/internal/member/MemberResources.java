@@ -8,8 +8,8 @@ import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.future.MemberShutdownFuture;
 import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.world.BlockingWaitUtils;
 import dev.coracle.node.Clock;
 import dev.coracle.raft.RawNode;
@@ -19,10 +19,10 @@ import java.util.List;
  * Holds a member's life cycle, worker threads and listeners. An instance is created before the member's ID is known. It
  * also closes the member's components in order when the member stops or fails to start.
  */
-public final class MemberThreadsAndListeners {
+public final class MemberResources {
 
     public final MemberLifecycle lifecycle = new MemberLifecycle(this::beginShutDown);
-    public final MemberClockAndTimeouts timing;
+    public final MemberTiming timing;
     public final RetryAndDeadlineScheduler timer;
 
     /** Runs short tasks that may block on disk I/O, so that the node's threads do not have to. */
@@ -49,7 +49,7 @@ public final class MemberThreadsAndListeners {
      * @param name the suffix of the worker threads' names
      * @param unlock releases the member's files; called once nothing writes to them any longer
      */
-    public MemberThreadsAndListeners(
+    public MemberResources(
             MemberConfiguration<?, ?, ?> settings,
             World.Threads threads,
             Clock clock,
@@ -60,7 +60,7 @@ public final class MemberThreadsAndListeners {
         this.callbacks = callbacks;
         this.unlock = unlock;
         log = new MemberLogger(settings.group);
-        timing = MemberClockAndTimeouts.of(settings, clock);
+        timing = MemberTiming.of(settings, clock);
         stoppedForApplication = new MemberShutdownFuture(callbacks);
         timer = new RetryAndDeadlineScheduler(
                 threads.forPurpose(World.Purpose.TIMERS).worker("coracle-timer-" + name, lifecycle::fail));

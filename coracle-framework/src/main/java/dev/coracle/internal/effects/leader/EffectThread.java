@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * The single thread on which a leader processes its group's events, messages and timers. The thread is created on first
  * use, and never runs application code.
  */
-public final class OutboxAndTimerThread implements AutoCloseable {
+public final class EffectThread implements AutoCloseable {
     private final Supplier<World.Worker> factory;
 
     /** The worker thread, or null before its first use. This field and {@link #closed} are guarded by {@code this}. */
@@ -20,7 +20,7 @@ public final class OutboxAndTimerThread implements AutoCloseable {
 
     private boolean closed;
 
-    public OutboxAndTimerThread(Supplier<World.Worker> factory) {
+    public EffectThread(Supplier<World.Worker> factory) {
         this.factory = factory;
     }
 

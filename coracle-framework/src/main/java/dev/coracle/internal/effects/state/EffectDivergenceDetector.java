@@ -1,7 +1,7 @@
 package dev.coracle.internal.effects.state;
 
 import dev.coracle.internal.base.FrameworkLogging;
-import dev.coracle.internal.state.OutboxAndTimerStateHandler;
+import dev.coracle.internal.state.EffectStateHandler;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Only the accessors may be called from outside the state machine's thread.
  */
-public final class SideEffectDivergenceDetector {
+public final class EffectDivergenceDetector {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
     private static final String GUIDE =
             "See \"If a rule has changed by mistake\" in docs/guide/upgrades.md of Coracle's documentation";
@@ -32,9 +32,9 @@ public final class SideEffectDivergenceDetector {
      * @param latest the latest digest that differed
      * @param latestIndex the log index of {@code latest}
      */
-    public record Mismatch(long firstIndex, OutboxAndTimerLogEntry.Digest latest, long latestIndex) {}
+    public record Mismatch(long firstIndex, EffectLogEntry.Digest latest, long latestIndex) {}
 
-    private final OutboxAndTimerState state;
+    private final EffectState state;
     private final int ownVersion;
     private final String group;
     private final ChecksumVerificationProgressFile store;
@@ -56,8 +56,7 @@ public final class SideEffectDivergenceDetector {
     private volatile List<String> warnings = List.of();
     private Runnable onMismatch = () -> {};
 
-    SideEffectDivergenceDetector(
-            OutboxAndTimerState state, int ownVersion, String group, ChecksumVerificationProgressFile store) {
+    EffectDivergenceDetector(EffectState state, int ownVersion, String group, ChecksumVerificationProgressFile store) {
         this.state = state;
         this.ownVersion = ownVersion;
         this.group = group;
@@ -102,7 +101,7 @@ public final class SideEffectDivergenceDetector {
         return mismatch == null && recordedIndex >= agreed().last();
     }
 
-    void onDigest(OutboxAndTimerLogEntry.Digest digest, long index, boolean agrees) {
+    void onDigest(EffectLogEntry.Digest digest, long index, boolean agrees) {
         if (!agrees) {
             onDifference(digest, index);
         } else if (mismatch == null && digest.last() > agreed().last()) {
@@ -110,12 +109,12 @@ public final class SideEffectDivergenceDetector {
         }
     }
 
-    private void onDifference(OutboxAndTimerLogEntry.Digest digest, long index) {
+    private void onDifference(EffectLogEntry.Digest digest, long index) {
         // If this member's side effects matched this checksum before its restart, its application has changed, so
         // refuse to start. Allow a rollback, though: an application that is older than the one that wrote the checksum
         // may produce different side effects.
         if (agreed().covers(digest) && ownVersion >= digest.applicationVersion()) {
-            throw new OutboxAndTimerStateHandler.MismatchException(describe(digest)
+            throw new EffectStateHandler.MismatchException(describe(digest)
                     + "It would repeat, lose or undo events, messages or timers. If a rule has changed, start the previous application"
                     + " again, and let the new rule depend on EntryInfo.requiredApplicationVersion(). If this application is the right one, "
                     + adviceToAccept() + GUIDE);
@@ -147,7 +146,7 @@ public final class SideEffectDivergenceDetector {
      *       operator can make the result true even then, by deleting the member's record of matched digests.
      * </ul>
      */
-    public boolean mayAccept(OutboxAndTimerLogEntry.Digest digest, boolean isOnlyVoter) {
+    public boolean mayAccept(EffectLogEntry.Digest digest, boolean isOnlyVoter) {
         return ownVersion < digest.applicationVersion()
                 || (ownVersion == digest.applicationVersion() && !(isOnlyVoter && hadRange));
     }
@@ -158,7 +157,7 @@ public final class SideEffectDivergenceDetector {
      * a warning.
      */
     public void accept() {
-        OutboxAndTimerLogEntry.Digest digest = Objects.requireNonNull(mismatch).latest;
+        EffectLogEntry.Digest digest = Objects.requireNonNull(mismatch).latest;
         setAgreed(digest.last(), Math.max(digest.last(), agreed().last()));
         warnOfAcceptance(digest);
         mismatch = null;
@@ -170,7 +169,7 @@ public final class SideEffectDivergenceDetector {
         agreed = range;
     }
 
-    private void warnOfAcceptance(OutboxAndTimerLogEntry.Digest digest) {
+    private void warnOfAcceptance(EffectLogEntry.Digest digest) {
         warn(describe(digest)
                 + "No voter matched the log, so this member has accepted the difference. Effects may have been repeated"
                 + " or lost: check `cluster effects` and `cluster verify`. ");
@@ -181,7 +180,7 @@ public final class SideEffectDivergenceDetector {
         LOG.error("{}{}", group.isEmpty() ? "" : "\"" + group + "\": ", warnings.get(0));
     }
 
-    private String describe(OutboxAndTimerLogEntry.Digest digest) {
+    private String describe(EffectLogEntry.Digest digest) {
         return "this application (version " + ownVersion + ") gives the entries " + (digest.after() + 1) + " to "
                 + digest.last() + " other effects than the log records (version " + digest.applicationVersion()
                 + "). Pending from them here: " + state.describePending(digest.after(), digest.last())

@@ -3,7 +3,7 @@ package dev.coracle.internal.effects.leader;
 import dev.coracle.Heap;
 import dev.coracle.Usage;
 import dev.coracle.effects.DecidingStateMachine;
-import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.settings.GroupResourceBudgets.EffectBudget;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.node.transport.ByteBudget;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * the limits before it logs a command. Commands that are still in flight are limited separately, by the
  * {@link ProposalThrottle}. Thread-safe.
  */
-public final class OutboxAndTimerMemoryLimits implements AutoCloseable {
+public final class EffectMemoryLimits implements AutoCloseable {
     /**
      * The name of the {@link Usage} that reports the memory of received but unprocessed messages. Only a
      * {@code DecidingStateMachine} stores such messages.
@@ -61,7 +61,7 @@ public final class OutboxAndTimerMemoryLimits implements AutoCloseable {
      */
     final class Part {
         private final String name;
-        private final ToLongFunction<OutboxAndTimerState.Sizes> size;
+        private final ToLongFunction<EffectState.Sizes> size;
         private final Charge charge;
         private volatile boolean wasUsed;
 
@@ -72,7 +72,7 @@ public final class OutboxAndTimerMemoryLimits implements AutoCloseable {
          */
         private volatile long ceilingBytes;
 
-        private Part(String name, ToLongFunction<OutboxAndTimerState.Sizes> size, Charge charge) {
+        private Part(String name, ToLongFunction<EffectState.Sizes> size, Charge charge) {
             this.name = name;
             this.size = size;
             this.charge = charge;
@@ -177,7 +177,7 @@ public final class OutboxAndTimerMemoryLimits implements AutoCloseable {
     final Part received;
 
     private final boolean decides;
-    private final OutboxAndTimerState state;
+    private final EffectState state;
     private final long givenBytes;
     private final long heapBytes;
     private final String setting;
@@ -186,17 +186,15 @@ public final class OutboxAndTimerMemoryLimits implements AutoCloseable {
     /** The size of the idempotency keys that have expired but are not removed yet. Guarded by this. */
     private long expiredKeyBytes;
 
-    public OutboxAndTimerMemoryLimits(OutboxAndTimerState state, MemberConfiguration<?, ?, ?> settings, Heap heap) {
+    public EffectMemoryLimits(EffectState state, MemberConfiguration<?, ?, ?> settings, Heap heap) {
         this.state = state;
         givenBytes = settings.maxEffectBytes;
         heapBytes = heap.maxBytes() > 0 ? heap.maxBytes() : UNKNOWN_HEAP_BYTES;
         setting = settings.name("maxEffectBytes");
         backlog = new Part(
-                "pending events and messages",
-                OutboxAndTimerState.Sizes::backlog,
-                new Charge(settings, EffectBudget.BACKLOG));
-        timers = new Part("timers", OutboxAndTimerState.Sizes::timers, new Charge(settings, EffectBudget.TIMERS));
-        keys = new Part("keys", OutboxAndTimerState.Sizes::keys, new Charge(settings, EffectBudget.UNEXPIRED_KEYS));
+                "pending events and messages", EffectState.Sizes::backlog, new Charge(settings, EffectBudget.BACKLOG));
+        timers = new Part("timers", EffectState.Sizes::timers, new Charge(settings, EffectBudget.TIMERS));
+        keys = new Part("keys", EffectState.Sizes::keys, new Charge(settings, EffectBudget.UNEXPIRED_KEYS));
         allKeys = new Charge(settings, EffectBudget.ALL_KEYS);
         DecidingStateMachine<?, ?> deciding = settings.deciding();
         decides = deciding != null;

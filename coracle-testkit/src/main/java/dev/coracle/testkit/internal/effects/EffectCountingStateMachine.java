@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * idempotency key against those counts. The counts are part of the replicated state, so the checks also work after a
  * snapshot or restore. Each command returns the number of commands applied so far.
  */
-public class SideEffectCountingStateMachine implements StateMachine<SideEffectCommand, Long> {
+public class EffectCountingStateMachine implements StateMachine<EffectCommand, Long> {
     public static final Topic<Emitted> TOPIC = Topic.of("counts", Emitted.CODEC);
 
     /** The number of distinct timer names. It is small so that timers are often replaced and canceled. */
@@ -74,7 +74,7 @@ public class SideEffectCountingStateMachine implements StateMachine<SideEffectCo
      */
     private final NavigableMap<String, Long> counts = new TreeMap<>();
 
-    SideEffectCountingStateMachine(Rules rules, int group) {
+    EffectCountingStateMachine(Rules rules, int group) {
         this.rules = rules;
         this.group = group;
     }
@@ -85,9 +85,9 @@ public class SideEffectCountingStateMachine implements StateMachine<SideEffectCo
      * @param marksDisk whether the state machine should implement {@code DiskStateMachine}, which makes the host treat
      *     its state as stored on disk. Ignored for groups that produce no events, messages or timers
      */
-    public static SideEffectCountingStateMachine of(Rules rules, int group, boolean marksDisk) {
+    public static EffectCountingStateMachine of(Rules rules, int group, boolean marksDisk) {
         return group >= rules.layout.active()
-                ? new SideEffectCountingStateMachine(rules, group)
+                ? new EffectCountingStateMachine(rules, group)
                 : marksDisk ? new OnDisk(rules, group) : new Active(rules, group);
     }
 
@@ -108,7 +108,7 @@ public class SideEffectCountingStateMachine implements StateMachine<SideEffectCo
      * Describes the effects of this group that are still pending, such as timers and undelivered messages. {@code all}
      * holds the state machines of all groups.
      */
-    public List<String> pending(List<SideEffectCountingStateMachine> all) {
+    public List<String> pending(List<EffectCountingStateMachine> all) {
         List<String> pending = new ArrayList<>(counts.subMap("due ", "due!").keySet());
         for (int other = 0; other < all.size(); other++) {
             long unreceived = count("sent " + other) - all.get(other).count("received " + group);
@@ -121,17 +121,16 @@ public class SideEffectCountingStateMachine implements StateMachine<SideEffectCo
     }
 
     @Override
-    public Long apply(SideEffectCommand order) {
+    public Long apply(EffectCommand order) {
         return count(order, null);
     }
 
-    final Long count(SideEffectCommand order, @Nullable Effects<SideEffectCommand> effects) {
+    final Long count(EffectCommand order, @Nullable Effects<EffectCommand> effects) {
         switch (order.kind()) {
             case DOOMED, UNWANTED -> {
                 if (effects != null) {
                     effects.emit(TOPIC, new Emitted(0, 0));
-                    effects.schedule(
-                            "doomed", effects.now(), new SideEffectCommand(SideEffectCommand.Kind.TIMER, -1, 0, 0, 0));
+                    effects.schedule("doomed", effects.now(), new EffectCommand(EffectCommand.Kind.TIMER, -1, 0, 0, 0));
                 }
                 throw new CommandRefusedException("refused after " + count("commands") + " commands");
             }
@@ -152,14 +151,14 @@ public class SideEffectCountingStateMachine implements StateMachine<SideEffectCo
         return (long) next("commands");
     }
 
-    private void checkSequence(SideEffectCommand order, String counter) {
+    private void checkSequence(EffectCommand order, String counter) {
         int expected = next(counter + order.subject());
         if (order.sequence() != expected) {
             violated(Invariant.MESSAGES_APPLY_ONCE, order + " is applied, and number " + expected + " is next");
         }
     }
 
-    private void checkTimer(SideEffectCommand order, long nowMillis) {
+    private void checkTimer(EffectCommand order, long nowMillis) {
         long due = count("due " + order.subject());
         if (due == 0 || count("timer " + order.subject()) != order.sequence()) {
             violated(Invariant.TIMERS_FIRE_ONCE, order + " was cancelled or replaced, or has fired before");
@@ -180,19 +179,19 @@ public class SideEffectCountingStateMachine implements StateMachine<SideEffectCo
         counts.remove("timer " + name);
     }
 
-    private void cause(SideEffectCommand order, Effects<SideEffectCommand> effects) {
+    private void cause(EffectCommand order, Effects<EffectCommand> effects) {
         SplittableRandom random = new SplittableRandom(order.seed());
         int hops = order.hops() - 1;
         int following = (group + 1) % rules.layout.active();
-        if (order.kind() == SideEffectCommand.Kind.EVENT) {
+        if (order.kind() == EffectCommand.Kind.EVENT) {
             emit(effects);
-        } else if (order.kind() == SideEffectCommand.Kind.FLOOD || order.kind() == SideEffectCommand.Kind.RELAY) {
-            for (int left = hops < 0 ? 0 : order.kind() == SideEffectCommand.Kind.FLOOD ? order.sequence() : 1;
+        } else if (order.kind() == EffectCommand.Kind.FLOOD || order.kind() == EffectCommand.Kind.RELAY) {
+            for (int left = hops < 0 ? 0 : order.kind() == EffectCommand.Kind.FLOOD ? order.sequence() : 1;
                     left > 0;
                     left--) {
                 effects.send(
                         rules.layout.recipient(following),
-                        new SideEffectCommand(SideEffectCommand.Kind.RELAY, group, next("sent " + following), hops, 0));
+                        new EffectCommand(EffectCommand.Kind.RELAY, group, next("sent " + following), hops, 0));
             }
         } else {
             for (int left = hops < 0 ? 0 : random.nextInt(4); left > 0; left--) {
@@ -201,7 +200,7 @@ public class SideEffectCountingStateMachine implements StateMachine<SideEffectCo
         }
     }
 
-    private void causeAny(Effects<SideEffectCommand> effects, int hops, SplittableRandom random) {
+    private void causeAny(Effects<EffectCommand> effects, int hops, SplittableRandom random) {
         int name = random.nextInt(TIMER_NAMES);
         int other = random.nextInt(rules.layout.groups());
         switch (random.nextInt(rules.layout.shards() == 0 ? 5 : 9)) {
@@ -215,7 +214,7 @@ public class SideEffectCountingStateMachine implements StateMachine<SideEffectCo
                 effects.schedule(
                         "t" + name,
                         time,
-                        new SideEffectCommand(SideEffectCommand.Kind.TIMER, name, sequence, hops, random.nextInt()));
+                        new EffectCommand(EffectCommand.Kind.TIMER, name, sequence, hops, random.nextInt()));
             }
             case 4 -> {
                 forgetTimer(name);
@@ -224,25 +223,21 @@ public class SideEffectCountingStateMachine implements StateMachine<SideEffectCo
             case 5 ->
                 effects.send(
                         rules.layout.recipient(other),
-                        new SideEffectCommand(
-                                SideEffectCommand.Kind.UNWANTED,
-                                other,
-                                next("unwanted " + other),
-                                0,
-                                random.nextInt()));
+                        new EffectCommand(
+                                EffectCommand.Kind.UNWANTED, other, next("unwanted " + other), 0, random.nextInt()));
             default -> {
                 // Add the result of backlog() to the replicated state. If members get different results, their states
                 // then differ, and the state machine checker reports that.
                 counts.merge("backlogs", effects.backlog(rules.layout.recipient(other)), Long::sum);
                 effects.send(
                         rules.layout.recipient(other),
-                        new SideEffectCommand(
-                                SideEffectCommand.Kind.MESSAGE, group, next("sent " + other), hops, random.nextInt()));
+                        new EffectCommand(
+                                EffectCommand.Kind.MESSAGE, group, next("sent " + other), hops, random.nextInt()));
             }
         }
     }
 
-    private void emit(Effects<SideEffectCommand> effects) {
+    private void emit(Effects<EffectCommand> effects) {
         counts.put("last event", effects.entry().index());
         var unused = next("events");
         effects.emit(TOPIC, lastEvent());
@@ -274,8 +269,7 @@ public class SideEffectCountingStateMachine implements StateMachine<SideEffectCo
         }
     }
 
-    private static class Active extends SideEffectCountingStateMachine
-            implements ActiveStateMachine<SideEffectCommand, Long> {
+    private static class Active extends EffectCountingStateMachine implements ActiveStateMachine<EffectCommand, Long> {
         private final RaftGroupLayout layout;
 
         Active(Rules rules, int group) {
@@ -284,24 +278,24 @@ public class SideEffectCountingStateMachine implements StateMachine<SideEffectCo
         }
 
         @Override
-        public Long apply(SideEffectCommand order, Effects<SideEffectCommand> effects) {
+        public Long apply(EffectCommand order, Effects<EffectCommand> effects) {
             return count(order, effects);
         }
 
         @Override
-        public Optional<SideEffectCommand> onReturned(Returned message) {
+        public Optional<EffectCommand> onReturned(Returned message) {
             return layout.commandOf(message)
-                    .map(order -> new SideEffectCommand(
-                            SideEffectCommand.Kind.REFUND, order.subject(), order.sequence(), 1, order.seed()));
+                    .map(order -> new EffectCommand(
+                            EffectCommand.Kind.REFUND, order.subject(), order.sequence(), 1, order.seed()));
         }
     }
 
     /**
-     * A {@code SideEffectCountingStateMachine} that implements {@code DiskStateMachine} only so that the host treats
+     * An {@code EffectCountingStateMachine} that implements {@code DiskStateMachine} only so that the host treats
      * its group as an on-disk one. The disk methods are never called, because the simulation wraps this state machine
      * in another one that manages the files.
      */
-    private static final class OnDisk extends Active implements DiskStateMachine<SideEffectCommand, Long> {
+    private static final class OnDisk extends Active implements DiskStateMachine<EffectCommand, Long> {
         OnDisk(Rules rules, int group) {
             super(rules, group);
         }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * The data of a log entry about side effects (events, messages and timers). It is encoded as the kind
  * {@link EntryEnvelope#EFFECTS}, a type number, and the type's fields.
  */
-public sealed interface OutboxAndTimerLogEntry {
+public sealed interface EffectLogEntry {
     byte[] encode();
 
     /**
@@ -25,7 +25,7 @@ public sealed interface OutboxAndTimerLogEntry {
      * restored copy takes its ID from the second entry, and drops its pending messages, because the original group
      * delivers them.
      */
-    record Begin(long identity, String group, boolean active, long cluster) implements OutboxAndTimerLogEntry {
+    record Begin(long identity, String group, boolean active, long cluster) implements EffectLogEntry {
         @Override
         public byte[] encode() {
             return start(1).int64(identity)
@@ -43,7 +43,7 @@ public sealed interface OutboxAndTimerLogEntry {
      */
     // Array components are harmless in this record, because equals() is never called.
     @SuppressWarnings("ArrayRecordComponent")
-    record Keyed(long expiryMillis, byte[] key, byte[] command) implements OutboxAndTimerLogEntry {
+    record Keyed(long expiryMillis, byte[] key, byte[] command) implements EffectLogEntry {
         private static final int TYPE = 2;
         private static final int EXPIRY_OFFSET = 2;
         private static final int KEY_OFFSET = EXPIRY_OFFSET + Long.BYTES + Integer.BYTES;
@@ -69,11 +69,11 @@ public sealed interface OutboxAndTimerLogEntry {
 
         /**
          * Extracts the idempotency key from an encoded {@code Keyed} entry, and returns it as a
-         * {@link PendingSideEffect} name.
+         * {@link PendingEffect} name.
          */
         public static String nameIn(byte[] data) {
             int length = ByteBuffer.wrap(data).getInt(KEY_OFFSET - Integer.BYTES);
-            return PendingSideEffect.nameOf(Arrays.copyOfRange(data, KEY_OFFSET, KEY_OFFSET + length));
+            return PendingEffect.nameOf(Arrays.copyOfRange(data, KEY_OFFSET, KEY_OFFSET + length));
         }
 
         @Override
@@ -86,7 +86,7 @@ public sealed interface OutboxAndTimerLogEntry {
      * Fires the earliest timer, if it is due at this entry's timestamp. The entry names no timer, so a late or
      * duplicate entry cannot fire a timer twice or out of order.
      */
-    record Fire() implements OutboxAndTimerLogEntry {
+    record Fire() implements EffectLogEntry {
         @Override
         public byte[] encode() {
             return start(3).toByteArray();
@@ -97,18 +97,18 @@ public sealed interface OutboxAndTimerLogEntry {
      * Removes delivered events or messages from each outbox in {@code ids}, up to the ID given for that outbox. Before
      * that, the entry raises the group's latest {@linkplain BackupCutoffCalculator backup number} to {@code mark}.
      */
-    record Acknowledge(long mark, Map<OutboxQueueId, EffectId> ids) implements OutboxAndTimerLogEntry {
+    record Acknowledge(long mark, Map<OutboxQueueId, EffectId> ids) implements EffectLogEntry {
         @Override
         public byte[] encode() {
             ByteWriter out = start(4).int64(mark).int32(ids.size());
-            ids.forEach((address, id) -> PendingSideEffect.writeId(
-                    id, out.int8(address.kind().number()).text(address.name())));
+            ids.forEach((address, id) ->
+                    PendingEffect.writeId(id, out.int8(address.kind().number()).text(address.name())));
             return out.toByteArray();
         }
     }
 
     /** Records how many shards a message recipient has, or 0 if the recipient is a single group. */
-    record Resolve(String recipient, int shards) implements OutboxAndTimerLogEntry {
+    record Resolve(String recipient, int shards) implements EffectLogEntry {
         @Override
         public byte[] encode() {
             return start(5).text(recipient).int32(shards).toByteArray();
@@ -132,17 +132,14 @@ public sealed interface OutboxAndTimerLogEntry {
             EffectId id,
             String refusal,
             byte[] message)
-            implements OutboxAndTimerLogEntry {
+            implements EffectLogEntry {
         @Override
         public byte[] encode() {
             ByteWriter out = start(6).int64(mark).int64(sender).text(senderName).bool(predecessor != null);
             if (predecessor != null) {
-                PendingSideEffect.writeId(predecessor, out);
+                PendingEffect.writeId(predecessor, out);
             }
-            return PendingSideEffect.writeId(id, out)
-                    .text(refusal)
-                    .rest(message)
-                    .toByteArray();
+            return PendingEffect.writeId(id, out).text(refusal).rest(message).toByteArray();
         }
 
         @Override
@@ -156,7 +153,7 @@ public sealed interface OutboxAndTimerLogEntry {
      * If {@code cluster} is {@link EventSourceIdentity#HELD_COPY}, the entry instead suspends all effects, for a group
      * that was restored under another name.
      */
-    record Release(long cluster) implements OutboxAndTimerLogEntry {
+    record Release(long cluster) implements EffectLogEntry {
         @Override
         public byte[] encode() {
             return start(7).int64(cluster).toByteArray();
@@ -167,7 +164,7 @@ public sealed interface OutboxAndTimerLogEntry {
      * Resumes message delivery to {@code group} even if messages are missing. That group will accept the next message
      * regardless of which one it received last.
      */
-    record AcceptGap(String group) implements OutboxAndTimerLogEntry {
+    record AcceptGap(String group) implements EffectLogEntry {
         @Override
         public byte[] encode() {
             return start(8).text(group).toByteArray();
@@ -179,7 +176,7 @@ public sealed interface OutboxAndTimerLogEntry {
      * If the name is already recorded as referring to a newer group, that record is kept. Requires data format version
      * (format level) 7.
      */
-    record Bind(String recipient, int shards, RecipientNameBinding binding) implements OutboxAndTimerLogEntry {
+    record Bind(String recipient, int shards, RecipientNameBinding binding) implements EffectLogEntry {
         @Override
         public byte[] encode() {
             return binding.write(start(9).text(recipient).int32(shards)).toByteArray();
@@ -194,10 +191,10 @@ public sealed interface OutboxAndTimerLogEntry {
      * @param last the ID of the last message to give up on. Used only if the recipient has never been seen to exist.
      *     Later messages stay pending, because the recipient may have been created in the meantime.
      */
-    record Abandon(String recipient, RecipientNameBinding binding, EffectId last) implements OutboxAndTimerLogEntry {
+    record Abandon(String recipient, RecipientNameBinding binding, EffectId last) implements EffectLogEntry {
         @Override
         public byte[] encode() {
-            return PendingSideEffect.writeId(last, binding.write(start(10).text(recipient)))
+            return PendingEffect.writeId(last, binding.write(start(10).text(recipient)))
                     .toByteArray();
         }
     }
@@ -207,7 +204,7 @@ public sealed interface OutboxAndTimerLogEntry {
      * commands' events, messages and timers to the log. The entry types below this one also require format version 8 or
      * later.
      */
-    record StartRecording() implements OutboxAndTimerLogEntry {
+    record StartRecording() implements EffectLogEntry {
         @Override
         public byte[] encode() {
             return start(11).toByteArray();
@@ -215,12 +212,12 @@ public sealed interface OutboxAndTimerLogEntry {
     }
 
     /**
-     * The leader's {@linkplain DeterminismChecksumBuffer checksum} of the events, messages and timers that a range of
+     * The leader's {@linkplain EffectDigestBuffer checksum} of the events, messages and timers that a range of
      * log entries produced. The range is from index {@code after} (exclusive) to {@code last} (inclusive).
      *
      * @param applicationVersion the leader's application version
      */
-    record Digest(long after, long last, long digest, int applicationVersion) implements OutboxAndTimerLogEntry {
+    record Digest(long after, long last, long digest, int applicationVersion) implements EffectLogEntry {
         @Override
         public byte[] encode() {
             return start(12)
@@ -242,11 +239,11 @@ public sealed interface OutboxAndTimerLogEntry {
      * @param knownIndex the log index up to which the leader had seen all scheduled timers when it proposed this entry
      */
     record FireTimer(String name, long index, long dueMillis, long firstMillis, long knownIndex)
-            implements OutboxAndTimerLogEntry {
+            implements EffectLogEntry {
         @Override
         public byte[] encode() {
             return start(13)
-                    .bytes(PendingSideEffect.bytesOf(name))
+                    .bytes(PendingEffect.bytesOf(name))
                     .int64(index)
                     .int64(dueMillis)
                     .int64(firstMillis)
@@ -260,7 +257,7 @@ public sealed interface OutboxAndTimerLogEntry {
          * different application code. The leader would never fire that timer, so waiting for it would block other
          * timers forever.
          */
-        boolean waitsFor(PendingSideEffect earlier) {
+        boolean waitsFor(PendingEffect earlier) {
             return earlier.id().index() > knownIndex
                     || (firstMillis <= earlier.timeMillis() && earlier.timeMillis() <= dueMillis);
         }
@@ -272,7 +269,7 @@ public sealed interface OutboxAndTimerLogEntry {
     }
 
     /** Removes up to {@code limit} idempotency keys that have expired at the entry's time. */
-    record ExpireKeys(int limit) implements OutboxAndTimerLogEntry {
+    record ExpireKeys(int limit) implements EffectLogEntry {
         @Override
         public byte[] encode() {
             return start(14).int32(limit).toByteArray();
@@ -286,10 +283,10 @@ public sealed interface OutboxAndTimerLogEntry {
      *
      * @param received the last message that the recipient has received from this group
      */
-    record CloseGap(String group, EffectId delivered, DeliveryReceipt received) implements OutboxAndTimerLogEntry {
+    record CloseGap(String group, EffectId delivered, DeliveryReceipt received) implements EffectLogEntry {
         @Override
         public byte[] encode() {
-            return received.write(PendingSideEffect.writeId(delivered, start(15).text(group)))
+            return received.write(PendingEffect.writeId(delivered, start(15).text(group)))
                     .toByteArray();
         }
     }
@@ -301,7 +298,7 @@ public sealed interface OutboxAndTimerLogEntry {
      * @param cluster the group's cluster ID when this entry was written. Restoring the group from a backup changes that
      *     ID, which tells the restored group's leader to accept work again.
      */
-    record CloseGroup(long untilMillis, long cluster) implements OutboxAndTimerLogEntry {
+    record CloseGroup(long untilMillis, long cluster) implements EffectLogEntry {
         public static final CloseGroup OPEN = new CloseGroup(0, 0);
 
         @Override
@@ -311,11 +308,11 @@ public sealed interface OutboxAndTimerLogEntry {
     }
 
     /**
-     * Switches a group to data format version (format level) 9. From then on, {@link SideEffectCollector} puts each
+     * Switches a group to data format version (format level) 9. From then on, {@link EffectCollector} puts each
      * command's events, messages and timers in a canonical order. As in version 8, the leader also writes their
      * checksums to the log.
      */
-    record StartNormalizing() implements OutboxAndTimerLogEntry {
+    record StartNormalizing() implements EffectLogEntry {
         @Override
         public byte[] encode() {
             return start(17).toByteArray();
@@ -326,11 +323,11 @@ public sealed interface OutboxAndTimerLogEntry {
         return new ByteWriter().int8(EntryEnvelope.EFFECTS).int8(type);
     }
 
-    static OutboxAndTimerLogEntry decode(byte[] data) throws MalformedException {
+    static EffectLogEntry decode(byte[] data) throws MalformedException {
         ByteReader in = new ByteReader(data);
         ByteReader.require(in.int8("kind") == EntryEnvelope.EFFECTS, "kind", "must be that of effects");
         int type = in.int8("type");
-        OutboxAndTimerLogEntry entry = switch (type) {
+        EffectLogEntry entry = switch (type) {
             case 1 -> new Begin(in.int64("identity"), in.text("group"), in.bool("active"), in.int64("cluster"));
             case Keyed.TYPE -> new Keyed(in.int64("expiry"), in.bytes("key"), in.rest());
             case 3 -> new Fire();
@@ -341,25 +338,25 @@ public sealed interface OutboxAndTimerLogEntry {
                         in.int64("mark"),
                         in.int64("sender"),
                         in.text("senderName"),
-                        in.bool("hasPredecessor") ? PendingSideEffect.readId(in) : null,
-                        PendingSideEffect.readId(in),
+                        in.bool("hasPredecessor") ? PendingEffect.readId(in) : null,
+                        PendingEffect.readId(in),
                         in.text("refusal"),
                         in.rest());
             case 7 -> new Release(in.int64("cluster"));
             case 8 -> new AcceptGap(in.text("group"));
             case 9 -> new Bind(in.text("recipient"), in.int32("shards"), RecipientNameBinding.read(in));
-            case 10 -> new Abandon(in.text("recipient"), RecipientNameBinding.read(in), PendingSideEffect.readId(in));
+            case 10 -> new Abandon(in.text("recipient"), RecipientNameBinding.read(in), PendingEffect.readId(in));
             case 11 -> new StartRecording();
             case 12 -> new Digest(in.int64("after"), in.int64("last"), in.int64("digest"), in.int32("version"));
             case 13 ->
                 new FireTimer(
-                        PendingSideEffect.nameOf(in.bytes("name")),
+                        PendingEffect.nameOf(in.bytes("name")),
                         in.int64("index"),
                         in.int64("due"),
                         in.int64("first"),
                         in.int64("known"));
             case 14 -> new ExpireKeys(in.int32("limit"));
-            case 15 -> new CloseGap(in.text("group"), PendingSideEffect.readId(in), DeliveryReceipt.read(in));
+            case 15 -> new CloseGap(in.text("group"), PendingEffect.readId(in), DeliveryReceipt.read(in));
             case 16 -> new CloseGroup(in.int64("until"), in.int64("cluster"));
             case 17 -> new StartNormalizing();
             default ->
@@ -378,7 +375,7 @@ public sealed interface OutboxAndTimerLogEntry {
             if (kind == null) {
                 throw new MalformedException("kind", "it is not known here, update this node");
             }
-            ids.put(new OutboxQueueId(kind, in.text("name")), PendingSideEffect.readId(in));
+            ids.put(new OutboxQueueId(kind, in.text("name")), PendingEffect.readId(in));
         }
         return ids;
     }

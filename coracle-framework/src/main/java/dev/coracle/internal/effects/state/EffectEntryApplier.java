@@ -12,7 +12,7 @@ import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.state.OutboxAndTimerStateHandler;
+import dev.coracle.internal.state.EffectStateHandler;
 import dev.coracle.raft.Check;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,16 +27,15 @@ import org.slf4j.LoggerFactory;
  * Applies the log entries that concern events, messages, timers and idempotency keys. The result is deterministic: it
  * depends only on the log, and not on this member's settings or clock.
  */
-public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
-        implements OutboxAndTimerStateHandler<C, R> {
+public final class EffectEntryApplier<C, R extends @Nullable Object> implements EffectStateHandler<C, R> {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
-    private final OutboxAndTimerState state = new OutboxAndTimerState();
+    private final EffectState state = new EffectState();
     private final Codec<C> codec;
     private final MemberLogger log;
     private final IdempotentCommandApplier<R> keys;
     private final UnaryOperator<String> names;
-    private final SideEffectDivergenceDetector detector;
+    private final EffectDivergenceDetector detector;
 
     /** The application's state machine if it can emit events, send messages and schedule timers; otherwise null. */
     private final @Nullable ActiveStateMachine<C, R> active;
@@ -52,13 +51,12 @@ public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
     /** Whether the state machine has applied a command or restored a snapshot. */
     private volatile boolean hasHistory;
 
-    public OutboxAndTimerEntryApplier(MemberConfiguration<C, R, ?> settings) {
+    public EffectEntryApplier(MemberConfiguration<C, R, ?> settings) {
         this(settings, ChecksumVerificationProgressFile.NONE);
     }
 
-    public OutboxAndTimerEntryApplier(
-            MemberConfiguration<C, R, ?> settings, ChecksumVerificationProgressFile agreements) {
-        detector = new SideEffectDivergenceDetector(state, settings.applicationVersion, settings.group, agreements);
+    public EffectEntryApplier(MemberConfiguration<C, R, ?> settings, ChecksumVerificationProgressFile agreements) {
+        detector = new EffectDivergenceDetector(state, settings.applicationVersion, settings.group, agreements);
         codec = settings.commands;
         log = new MemberLogger(settings.group);
         keys = new IdempotentCommandApplier<>(state, settings.results, log);
@@ -67,11 +65,11 @@ public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
         activeFromStart = active != null && settings.effectsSince == 0;
     }
 
-    public OutboxAndTimerState state() {
+    public EffectState state() {
         return state;
     }
 
-    public SideEffectDivergenceDetector detector() {
+    public EffectDivergenceDetector detector() {
         return detector;
     }
 
@@ -113,7 +111,7 @@ public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
             requireFittingMachine();
         }
         if (state.closure.untilMillis() != 0 && state.isClosed(millisOf(entry))) {
-            throw new CommandRefusedException(OutboxAndTimerState.CLOSED);
+            throw new CommandRefusedException(EffectState.CLOSED);
         }
     }
 
@@ -136,7 +134,7 @@ public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
         if (active == null) {
             return machine.apply(command, entry);
         }
-        SideEffectCollector<C> recorder = new SideEffectCollector<>(state, codec, entry, term);
+        EffectCollector<C> recorder = new EffectCollector<>(state, codec, entry, term);
         try {
             R result = machine.apply(command, entry.withEffects(recorder));
             recorder.commit();
@@ -150,23 +148,22 @@ public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
     public @Nullable Object apply(EntryInfo entry, byte[] data, Commands<R> commands) {
         Object result = null;
         try {
-            OutboxAndTimerLogEntry decoded = OutboxAndTimerLogEntry.decode(data);
-            if (decoded instanceof OutboxAndTimerLogEntry.Keyed keyed) {
+            EffectLogEntry decoded = EffectLogEntry.decode(data);
+            if (decoded instanceof EffectLogEntry.Keyed keyed) {
                 result = keys.apply(entry, term, keyed, commands);
-            } else if (decoded instanceof OutboxAndTimerLogEntry.Receive message) {
+            } else if (decoded instanceof EffectLogEntry.Receive message) {
                 result = receive(entry, message, commands);
-            } else if (decoded instanceof OutboxAndTimerLogEntry.Fire
-                    || decoded instanceof OutboxAndTimerLogEntry.FireTimer) {
+            } else if (decoded instanceof EffectLogEntry.Fire || decoded instanceof EffectLogEntry.FireTimer) {
                 result = fire(entry, decoded, commands);
-            } else if (decoded instanceof OutboxAndTimerLogEntry.Digest digest) {
+            } else if (decoded instanceof EffectLogEntry.Digest digest) {
                 compare(digest, entry.index());
-            } else if (decoded instanceof OutboxAndTimerLogEntry.StartRecording
-                    || decoded instanceof OutboxAndTimerLogEntry.StartNormalizing) {
+            } else if (decoded instanceof EffectLogEntry.StartRecording
+                    || decoded instanceof EffectLogEntry.StartNormalizing) {
                 detector.start();
                 synchronized (state) {
                     state.digests.start(entry.index());
                     state.used = true;
-                    if (decoded instanceof OutboxAndTimerLogEntry.StartNormalizing) {
+                    if (decoded instanceof EffectLogEntry.StartNormalizing) {
                         state.normalizing = true;
                     }
                 }
@@ -181,7 +178,7 @@ public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
         return result;
     }
 
-    private void compare(OutboxAndTimerLogEntry.Digest entry, long index) {
+    private void compare(EffectLogEntry.Digest entry, long index) {
         if (state.digests.isNext(entry)) {
             // Compare the logged digest with this member's own events, messages and timers before calling recordTo.
             // That call allows a leader to deliver them, so a mismatch must be detected first.
@@ -192,40 +189,39 @@ public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
         }
     }
 
-    private void change(EntryInfo info, OutboxAndTimerLogEntry entry) throws MalformedException {
+    private void change(EntryInfo info, EffectLogEntry entry) throws MalformedException {
         long index = info.index();
         synchronized (state) {
             EventSourceIdentity origin = state.origin;
-            if (entry instanceof OutboxAndTimerLogEntry.Begin begin) {
+            if (entry instanceof EffectLogEntry.Begin begin) {
                 begin(begin, origin);
-            } else if (entry instanceof OutboxAndTimerLogEntry.ExpireKeys expire) {
+            } else if (entry instanceof EffectLogEntry.ExpireKeys expire) {
                 keys.expire(millisOf(info), expire.limit());
             } else if (!origin.hasBegun()) {
                 LOG.debug("entry {} has no effect, since effects have not begun", index);
-            } else if (entry instanceof OutboxAndTimerLogEntry.Acknowledge acknowledge) {
+            } else if (entry instanceof EffectLogEntry.Acknowledge acknowledge) {
                 state.marks.raise(acknowledge.mark(), index);
                 acknowledge.ids().forEach(state.outboxes::acknowledge);
-            } else if (entry instanceof OutboxAndTimerLogEntry.Resolve resolve) {
+            } else if (entry instanceof EffectLogEntry.Resolve resolve) {
                 state.outboxes.resolve(resolve.recipient(), resolve.shards());
-            } else if (entry instanceof OutboxAndTimerLogEntry.Bind bind) {
+            } else if (entry instanceof EffectLogEntry.Bind bind) {
                 state.outboxes.resolve(bind.recipient(), bind.shards());
                 state.outboxes.bind(bind.recipient(), bind.binding());
-            } else if (entry instanceof OutboxAndTimerLogEntry.Abandon abandon) {
+            } else if (entry instanceof EffectLogEntry.Abandon abandon) {
                 abandon(info, abandon);
-            } else if (entry instanceof OutboxAndTimerLogEntry.CloseGroup close) {
+            } else if (entry instanceof EffectLogEntry.CloseGroup close) {
                 state.closure = close;
-            } else if (entry instanceof OutboxAndTimerLogEntry.CloseGap gap) {
+            } else if (entry instanceof EffectLogEntry.CloseGap gap) {
                 state.marks.raise(gap.received().mark(), index);
                 if (new EffectId(term, index, 0).isAfter(gap.received().last())) {
                     state.outboxes.closeGap(gap);
                 }
-            } else if (entry instanceof OutboxAndTimerLogEntry.Release release) {
+            } else if (entry instanceof EffectLogEntry.Release release) {
                 state.origin =
                         new EventSourceIdentity(origin.identity(), origin.group(), origin.active(), release.cluster());
             } else {
-                OutboxQueue outbox = state.outboxes
-                        .all()
-                        .get(OutboxQueueId.ofGroup(((OutboxAndTimerLogEntry.AcceptGap) entry).group()));
+                OutboxQueue outbox =
+                        state.outboxes.all().get(OutboxQueueId.ofGroup(((EffectLogEntry.AcceptGap) entry).group()));
                 if (outbox != null) {
                     outbox.acceptGap();
                 }
@@ -237,25 +233,25 @@ public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
      * Bounces this group's pending messages to a recipient that does not exist. Each message is stored as a timer,
      * which later returns it to the state machine as a separate command. A message that is itself a bounce is dropped.
      */
-    private void abandon(EntryInfo entry, OutboxAndTimerLogEntry.Abandon abandon) throws MalformedException {
+    private void abandon(EntryInfo entry, EffectLogEntry.Abandon abandon) throws MalformedException {
         String reason = state.outboxes.recipients().containsKey(abandon.recipient())
                 ? MessagePayload.RECIPIENT_DELETED
                 : "there is no such group; create it first";
         int position = 0;
-        for (PendingSideEffect item : state.outboxes.abandon(abandon.recipient(), abandon.binding(), abandon.last())) {
+        for (PendingEffect item : state.outboxes.abandon(abandon.recipient(), abandon.binding(), abandon.last())) {
             MessagePayload message = MessagePayload.decode(item.payload());
             if (!message.isReturn()) {
                 state.mayHaveAbandoned = true;
                 EffectId id = new EffectId(term, entry.index(), position++);
                 byte[] payload = MessagePayload.returnOf(message.body(), abandon.recipient(), reason, 0)
                         .encode();
-                state.timers.put(new PendingSideEffect(id, millisOf(entry), TimerNameCodec.OF_RETURN + id, payload));
-                state.digests.add(DeterminismChecksumBuffer.of('r', id.position(), abandon.recipient(), 0));
+                state.timers.put(new PendingEffect(id, millisOf(entry), TimerNameCodec.OF_RETURN + id, payload));
+                state.digests.add(EffectDigestBuffer.of('r', id.position(), abandon.recipient(), 0));
             }
         }
     }
 
-    private void begin(OutboxAndTimerLogEntry.Begin begin, EventSourceIdentity before) {
+    private void begin(EffectLogEntry.Begin begin, EventSourceIdentity before) {
         boolean same = before.hasBegunAs(begin.group());
         if (!same) {
             state.pending().stream()
@@ -281,8 +277,8 @@ public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
      * Applies a log entry that requests the firing of a timer. Returns true if a timer fired, and false if no pending
      * timer qualified.
      */
-    private boolean fire(EntryInfo entry, OutboxAndTimerLogEntry fire, Commands<R> commands) throws MalformedException {
-        PendingSideEffect timer = takeTimer(fire, millisOf(entry));
+    private boolean fire(EntryInfo entry, EffectLogEntry fire, Commands<R> commands) throws MalformedException {
+        PendingEffect timer = takeTimer(fire, millisOf(entry));
         if (timer == null) {
             return false;
         }
@@ -299,12 +295,12 @@ public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
         return true;
     }
 
-    private @Nullable PendingSideEffect takeTimer(OutboxAndTimerLogEntry fire, long nowMillis) {
+    private @Nullable PendingEffect takeTimer(EffectLogEntry fire, long nowMillis) {
         synchronized (state) {
             if (state.isClosed(nowMillis)) {
                 return null;
             }
-            if (fire instanceof OutboxAndTimerLogEntry.FireTimer named) {
+            if (fire instanceof EffectLogEntry.FireTimer named) {
                 return named.dueMillis() <= nowMillis ? state.timers.take(named) : null;
             }
             return state.timers.takeDue(nowMillis);
@@ -315,7 +311,7 @@ public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
      * Counts a fired timer whose command the state machine has refused. Refusals are logged at exponentially growing
      * intervals, because an application may refuse timers routinely.
      */
-    private void countRefusal(EntryInfo entry, PendingSideEffect timer, CommandRefusedException refusal) {
+    private void countRefusal(EntryInfo entry, PendingEffect timer, CommandRefusedException refusal) {
         long count;
         synchronized (state) {
             count = ++state.refusedTimers;
@@ -331,7 +327,7 @@ public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
         }
     }
 
-    private DeliveryReceipt receive(EntryInfo entry, OutboxAndTimerLogEntry.Receive receive, Commands<R> commands)
+    private DeliveryReceipt receive(EntryInfo entry, EffectLogEntry.Receive receive, Commands<R> commands)
             throws MalformedException {
         Check.that(state.origin.hasBegun(), "entry %d is a message, and effects have not begun", entry.index());
         boolean isNext;
@@ -371,11 +367,11 @@ public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
         long shard = GroupNames.numberOf(sender);
         MessagePayload message =
                 MessagePayload.returnOf(refused.body(), GroupNames.setOf(state.origin.group()), reason, shard);
-        PendingSideEffect item =
-                new PendingSideEffect(new EffectId(term, entry.index(), 0), millisOf(entry), "", message.encode());
+        PendingEffect item =
+                new PendingEffect(new EffectId(term, entry.index(), 0), millisOf(entry), "", message.encode());
         synchronized (state) {
             state.outboxes.add(state.outboxes.addressOf(GroupNames.setOf(sender), shard), item);
-            state.digests.add(DeterminismChecksumBuffer.of('r', 0, sender, 0));
+            state.digests.add(EffectDigestBuffer.of('r', 0, sender, 0));
         }
     }
 

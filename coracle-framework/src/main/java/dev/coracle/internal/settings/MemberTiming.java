@@ -3,10 +3,10 @@ package dev.coracle.internal.settings;
 import dev.coracle.node.Clock;
 
 /** A member's clock, together with its tick interval, election timeout and request timeout. */
-public record MemberClockAndTimeouts(Clock clock, long tickNanos, long electionNanos, long requestNanos) {
-    public static MemberClockAndTimeouts of(MemberConfiguration<?, ?, ?> settings, Clock clock) {
+public record MemberTiming(Clock clock, long tickNanos, long electionNanos, long requestNanos) {
+    public static MemberTiming of(MemberConfiguration<?, ?, ?> settings, Clock clock) {
         long tickNanos = settings.tickInterval.toNanos();
-        return new MemberClockAndTimeouts(
+        return new MemberTiming(
                 clock, tickNanos, tickNanos * settings.electionTicks, settings.requestTimeout.toNanos());
     }
 

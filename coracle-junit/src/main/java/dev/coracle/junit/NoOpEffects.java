@@ -10,7 +10,7 @@ import java.time.Instant;
  * An {@code Effects} implementation that discards all events, messages and timers. {@link SnapshotRoundTripCheck} can ignore
  * them, because they are not part of the snapshot that the state machine writes.
  */
-record NoOpSideEffects<C>(EntryInfo entry) implements Effects<C> {
+record NoOpEffects<C>(EntryInfo entry) implements Effects<C> {
     @Override
     public boolean areActive() {
         return true;

@@ -5,8 +5,8 @@ import dev.coracle.effects.DecidingStateMachine.StoredWork;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.effects.Gap;
 import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.EventSourceIdentity;
-import dev.coracle.internal.effects.state.OutboxAndTimerState;
 import dev.coracle.internal.effects.state.OutboxQueueId;
 import dev.coracle.node.Failure;
 import java.time.Duration;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * Describes a group's pending effects (outgoing events, messages and timers) for its status, its warnings and its error
  * messages. Thread-safe, and never blocks.
  */
-public final class OutboxAndTimerStatusReporter {
+public final class EffectStatusReporter {
     /**
      * The age at which an undelivered event or message causes a warning, if its last delivery attempt failed. Otherwise
      * {@link #PATIENCE} applies.
@@ -33,20 +33,20 @@ public final class OutboxAndTimerStatusReporter {
     private static final String SLOW_PUBLISHER = "its publisher is slow, or hangs";
     private static final String SLOW_GROUP = "that group is slow";
 
-    private final OutboxAndTimerState state;
-    private final OutboxAndTimerMemoryLimits limits;
+    private final EffectState state;
+    private final EffectMemoryLimits limits;
     private final OutboxDispatcher dispatcher;
-    private final OutboxAndTimerEntryProposer proposals;
+    private final EffectEntryProposer proposals;
     private final MessageGapTracker gaps;
     private final @Nullable DecidingStateMachine<?, ?> machine;
     private final String group;
     private final long clusterId;
 
-    public OutboxAndTimerStatusReporter(
-            OutboxAndTimerState state,
-            OutboxAndTimerMemoryLimits limits,
+    public EffectStatusReporter(
+            EffectState state,
+            EffectMemoryLimits limits,
             OutboxDispatcher dispatcher,
-            OutboxAndTimerEntryProposer proposals,
+            EffectEntryProposer proposals,
             MessageGapTracker gaps,
             @Nullable DecidingStateMachine<?, ?> machine,
             String group,
@@ -66,7 +66,7 @@ public final class OutboxAndTimerStatusReporter {
         // messages. Work that moves to those queues between the two reads is then not missed.
         StoredWork stored = storedWork();
         EventSourceIdentity origin = state.origin();
-        OutboxAndTimerState.Counts counts = state.counts();
+        EffectState.Counts counts = state.counts();
         List<EffectsStatus.Backlog> backlogs = state.pending().stream()
                 .map(pending -> new EffectsStatus.Backlog(
                         pending.address().kind() == OutboxQueueId.Kind.TOPIC
@@ -102,7 +102,7 @@ public final class OutboxAndTimerStatusReporter {
         return machine == null ? StoredWork.NONE : machine.storedWork();
     }
 
-    private Duration overdue(OutboxAndTimerState.Counts counts, StoredWork stored) {
+    private Duration overdue(EffectState.Counts counts, StoredWork stored) {
         return since(Math.min(counts.firstTimerMillis(), stored.firstTimerMillis()));
     }
 
@@ -145,7 +145,7 @@ public final class OutboxAndTimerStatusReporter {
         if (!state.isUsed() || !leads()) {
             return List.of();
         }
-        List<OutboxAndTimerState.Pending> late = state.pending().stream()
+        List<EffectState.Pending> late = state.pending().stream()
                 .filter(this::isLate)
                 .sorted(Comparator.comparingLong(pending -> pending.oldest().timeMillis()))
                 .toList();
@@ -160,7 +160,7 @@ public final class OutboxAndTimerStatusReporter {
                     + (open.size() > 1 ? " and " + (open.size() - 1) + " more groups" : "")
                     + " have a gap since a restore, a recovery or a changed rule; `cluster effects` lists all gaps");
         }
-        OutboxAndTimerState.Counts counts = state.counts();
+        EffectState.Counts counts = state.counts();
         StoredWork stored = storedWork();
         Duration overdue = overdue(counts, stored);
         if (overdue.compareTo(PATIENCE) > 0) {
@@ -179,7 +179,7 @@ public final class OutboxAndTimerStatusReporter {
             warnings.add("timers or messages have failed or are paused, and are parked: " + stored.parked()
                     + ". Failed ones are retried with backoff; `coracle entities parked` lists them");
         }
-        for (OutboxAndTimerMemoryLimits.Part part : List.of(limits.backlog, limits.timers, limits.received)) {
+        for (EffectMemoryLimits.Part part : List.of(limits.backlog, limits.timers, limits.received)) {
             if (part.fill() >= WARNING_FILL) {
                 warnings.add(part.describe()
                         + (part.isFull() ? "; it refuses commands" : "; there it will refuse commands"));
@@ -194,13 +194,13 @@ public final class OutboxAndTimerStatusReporter {
         return warnings;
     }
 
-    private boolean isLate(OutboxAndTimerState.Pending pending) {
+    private boolean isLate(EffectState.Pending pending) {
         return since(pending.oldest().timeMillis())
                         .compareTo(problemOf(pending.address()).isEmpty() ? PATIENCE : FAILED_PATIENCE)
                 > 0;
     }
 
-    private String reasonFor(OutboxAndTimerState.Pending pending) {
+    private String reasonFor(EffectState.Pending pending) {
         String problem = problemOf(pending.address());
         if (problem.isEmpty()) {
             problem = pending.address().kind() == OutboxQueueId.Kind.TOPIC ? SLOW_PUBLISHER : SLOW_GROUP;
@@ -215,7 +215,7 @@ public final class OutboxAndTimerStatusReporter {
         return !List.of("", SLOW_PUBLISHER, SLOW_GROUP).contains(backlog.problem());
     }
 
-    private String describe(OutboxAndTimerState.Pending pending) {
+    private String describe(EffectState.Pending pending) {
         return nameOf(pending.address()) + " wait (" + pending.count() + ", the oldest for "
                 + since(pending.oldest().timeMillis()).toSeconds() + " s): " + reasonFor(pending);
     }
@@ -229,10 +229,10 @@ public final class OutboxAndTimerStatusReporter {
      * Returns the failure for a command that is refused because a memory limit has been reached. If undelivered events
      * and messages are the cause, the error names the topic or recipient with the largest backlog.
      */
-    Failure overloaded(OutboxAndTimerMemoryLimits.Part full) {
+    Failure overloaded(EffectMemoryLimits.Part full) {
         String cause = full.equals(limits.backlog)
                 ? state.pending().stream()
-                        .max(Comparator.comparingLong(OutboxAndTimerState.Pending::bytes))
+                        .max(Comparator.comparingLong(EffectState.Pending::bytes))
                         .map(largest -> "; " + describe(largest))
                         .orElse("")
                 : "";

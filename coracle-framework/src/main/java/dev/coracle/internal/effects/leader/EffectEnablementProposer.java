@@ -1,9 +1,9 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.internal.base.GroupMemberIdentity;
+import dev.coracle.internal.effects.state.EffectLogEntry;
+import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.EventSourceIdentity;
-import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
-import dev.coracle.internal.effects.state.OutboxAndTimerState;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.node.Reply;
 import java.util.SplittableRandom;
@@ -14,17 +14,17 @@ import org.jspecify.annotations.Nullable;
  * Proposes the log entries that enable a group's effects (events, messages and timers), and delays requests until those
  * entries are applied. A group that was restored from a backup may need such entries again. Thread-safe.
  */
-final class OutboxAndTimerEnablementProposer {
+final class EffectEnablementProposer {
     /** Checks that all members run a version that supports the log entry that enables events, messages and timers. */
     interface VersionCheck {
         void pass(long deadlineNanos, Reply<?> reply, Runnable next);
     }
 
-    private final OutboxAndTimerState state;
-    private final OutboxAndTimerEntryProposer proposals;
+    private final EffectState state;
+    private final EffectEntryProposer proposals;
     private final DeferredRequestQueue begun;
     private final VersionCheck versions;
-    private final Supplier<OutboxAndTimerLogEntry.Begin> entries;
+    private final Supplier<EffectLogEntry.Begin> entries;
     private final String group;
     private final long clusterId;
     private final boolean active;
@@ -35,9 +35,9 @@ final class OutboxAndTimerEnablementProposer {
      * @param active whether the group's commands can produce events, messages and timers. If false, the entry only
      *     gives the group an ID, so that it can receive messages.
      */
-    OutboxAndTimerEnablementProposer(
-            OutboxAndTimerState state,
-            OutboxAndTimerEntryProposer proposals,
+    EffectEnablementProposer(
+            EffectState state,
+            EffectEntryProposer proposals,
             RetryAndDeadlineScheduler timer,
             VersionCheck versions,
             GroupMemberIdentity identity,
@@ -52,7 +52,7 @@ final class OutboxAndTimerEnablementProposer {
         this.active = active;
         // Derive the group's ID from both the cluster ID and the data directory's random ID (incarnation). The cluster
         // ID alone is not unique: a cluster that is wiped and started with the same settings may get it again.
-        entries = () -> new OutboxAndTimerLogEntry.Begin(
+        entries = () -> new EffectLogEntry.Begin(
                 new SplittableRandom(identity.clusterId() ^ identity.incarnation()).nextLong() | 1,
                 group,
                 active,
@@ -87,11 +87,11 @@ final class OutboxAndTimerEnablementProposer {
      * side effects (events, messages and timers) comes before the entry that assigns its new ID. This order is required
      * because the group can be recognized as a restored copy only while it still has the old ID.
      */
-    private OutboxAndTimerLogEntry nextEntry() {
+    private EffectLogEntry nextEntry() {
         EventSourceIdentity origin = state.origin();
         if (!origin.isHeldCopy() && origin.isUnreleasedCopy(group, clusterId)) {
-            return new OutboxAndTimerLogEntry.Release(EventSourceIdentity.HELD_COPY);
+            return new EffectLogEntry.Release(EventSourceIdentity.HELD_COPY);
         }
-        return inheritsClosure() ? OutboxAndTimerLogEntry.CloseGroup.OPEN : entries.get();
+        return inheritsClosure() ? EffectLogEntry.CloseGroup.OPEN : entries.get();
     }
 }

@@ -11,8 +11,14 @@ import dev.coracle.internal.effects.leader.ClockSkewLeaderTransfer;
 import dev.coracle.internal.effects.leader.ClockSkewMonitor;
 import dev.coracle.internal.effects.leader.ClockSkewPeerSelector;
 import dev.coracle.internal.effects.leader.DecidingStateMachineRunner;
-import dev.coracle.internal.effects.leader.DeterminismChecksumProposer;
 import dev.coracle.internal.effects.leader.DueTimerProposer;
+import dev.coracle.internal.effects.leader.EffectDigestProposer;
+import dev.coracle.internal.effects.leader.EffectEnablementPolicy;
+import dev.coracle.internal.effects.leader.EffectEntryProposer;
+import dev.coracle.internal.effects.leader.EffectMemoryLimits;
+import dev.coracle.internal.effects.leader.EffectProcessor;
+import dev.coracle.internal.effects.leader.EffectStatusReporter;
+import dev.coracle.internal.effects.leader.EffectThread;
 import dev.coracle.internal.effects.leader.EntryTimestampClock;
 import dev.coracle.internal.effects.leader.EventBatchSender;
 import dev.coracle.internal.effects.leader.GroupDeletionFence;
@@ -24,19 +30,13 @@ import dev.coracle.internal.effects.leader.MessageAckFetcher;
 import dev.coracle.internal.effects.leader.MessageGapTracker;
 import dev.coracle.internal.effects.leader.MessageRecipientIdRecorder;
 import dev.coracle.internal.effects.leader.OutboxAdminRequestHandler;
-import dev.coracle.internal.effects.leader.OutboxAndTimerEnablementPolicy;
-import dev.coracle.internal.effects.leader.OutboxAndTimerEntryProposer;
-import dev.coracle.internal.effects.leader.OutboxAndTimerMemoryLimits;
-import dev.coracle.internal.effects.leader.OutboxAndTimerProcessor;
-import dev.coracle.internal.effects.leader.OutboxAndTimerStatusReporter;
-import dev.coracle.internal.effects.leader.OutboxAndTimerThread;
 import dev.coracle.internal.effects.leader.OutboxBackpressureGate;
 import dev.coracle.internal.effects.leader.OutboxDispatcher;
 import dev.coracle.internal.effects.leader.ProposalThrottle;
 import dev.coracle.internal.effects.leader.RequiredVersionProposer;
 import dev.coracle.internal.effects.leader.StateMachineLivenessProbe;
-import dev.coracle.internal.effects.state.OutboxAndTimerEntryApplier;
-import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.EffectEntryApplier;
+import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.MembershipAndLeaderTracker;
 import dev.coracle.internal.request.LeaderTaskContext;
@@ -54,31 +54,31 @@ import org.jspecify.annotations.Nullable;
  * Assembles the leader-side components that carry out one group's effects (events, timers and messages). A group that
  * uses no effects starts no thread for them.
  */
-public final class OutboxAndTimerComponents implements AutoCloseable {
+public final class EffectComponents implements AutoCloseable {
     final OutboxBackpressureGate admission;
     final MessageRecipientIdRecorder addresses;
     final InterGroupMessageReceiver<?> intake;
-    private final OutboxAndTimerProcessor work;
+    private final EffectProcessor work;
     final ClockSkewMonitor clocks;
-    final ChecksumMismatchResolver changes;
+    final ChecksumMismatchResolver mismatches;
 
     /** Runs a {@link DecidingStateMachine} on the leader. Null for any other kind of state machine. */
     private final @Nullable DecidingStateMachineRunner<?, ?> decisions;
 
     private final Supplier<String> schemaProblem;
-    private final OutboxAndTimerState state;
-    private final OutboxAndTimerMemoryLimits limits;
-    private final OutboxAndTimerThread worker;
-    private final OutboxAndTimerStatusReporter report;
+    private final EffectState state;
+    private final EffectMemoryLimits limits;
+    private final EffectThread worker;
+    private final EffectStatusReporter report;
 
-    private final OutboxAdminRequestHandler control;
+    private final OutboxAdminRequestHandler admin;
 
-    <C, R extends @Nullable Object> OutboxAndTimerComponents(
+    <C, R extends @Nullable Object> EffectComponents(
             MemberConfiguration<C, R, ?> settings,
-            OutboxAndTimerEntryApplier<?, ?> rules,
+            EffectEntryApplier<?, ?> rules,
             Supplier<Membership> membership,
             RunningCommandTracker tracker,
-            MemberThreadsAndListeners resources,
+            MemberResources resources,
             DeferredRaftNodeReference node,
             ProcessWideServices context,
             MembershipAndLeaderTracker view,
@@ -91,19 +91,19 @@ public final class OutboxAndTimerComponents implements AutoCloseable {
         schemaProblem = settings.machine instanceof SchemaRecordingStateMachine recording
                 ? () -> recording.schemaProblem(required.get().level())
                 : () -> "";
-        OutboxAndTimerEntryProposer proposals = new OutboxAndTimerEntryProposer(node, resources.timing, clock);
+        EffectEntryProposer proposals = new EffectEntryProposer(node, resources.timing, clock);
         state = rules.state();
-        limits = new OutboxAndTimerMemoryLimits(state, settings, resources.threads.heap());
-        worker = new OutboxAndTimerThread(() -> resources
+        limits = new EffectMemoryLimits(state, settings, resources.threads.heap());
+        worker = new EffectThread(() -> resources
                 .threads
                 .forPurpose(World.Purpose.TIMERS)
                 .worker("coracle-timer-effects-" + Long.toUnsignedString(node.id()), resources.lifecycle::fail));
-        ProposalThrottle pacer = new ProposalThrottle(limits, proposals, worker, resources.log);
+        ProposalThrottle throttle = new ProposalThrottle(limits, proposals, worker, resources.log);
 
-        GroupDeletionFence closure = new GroupDeletionFence(state, proposals, identity.clusterId());
+        GroupDeletionFence deletionFence = new GroupDeletionFence(state, proposals, identity.clusterId());
         RequiredVersionProposer version = new RequiredVersionProposer(
                 state, settings, logged, context.versions(), gate, proposals, resources.timer, worker);
-        OutboxAndTimerEnablementPolicy beginPolicy = new OutboxAndTimerEnablementPolicy(
+        EffectEnablementPolicy beginPolicy = new EffectEnablementPolicy(
                 rules, settings, identity, proposals, resources.timer, gate, context.versions(), version);
         addresses =
                 new MessageRecipientIdRecorder(state, context.recipients(), proposals, worker, identity.clusterId());
@@ -115,7 +115,7 @@ public final class OutboxAndTimerComponents implements AutoCloseable {
                 proposals,
                 worker,
                 resources.log);
-        changes = new ChecksumMismatchResolver(
+        mismatches = new ChecksumMismatchResolver(
                 rules.detector(),
                 membership,
                 context.contacts(),
@@ -123,21 +123,21 @@ public final class OutboxAndTimerComponents implements AutoCloseable {
                 proposals,
                 resources.timer,
                 this::wake);
-        rules.detector().onMismatch(changes::begin);
-        work = new OutboxAndTimerProcessor(
+        rules.detector().onMismatch(mismatches::begin);
+        work = new EffectProcessor(
                 beginPolicy,
                 addresses,
                 dispatcher,
-                new DueTimerProposer(state, closure, limits, pacer, proposals, worker),
+                new DueTimerProposer(state, deletionFence, limits, throttle, proposals, worker),
                 version,
-                changes,
-                new DeterminismChecksumProposer(
+                mismatches,
+                new EffectDigestProposer(
                         state, settings.deciding() != null, settings.applicationVersion, proposals, worker),
                 new IdempotencyKeyExpirer(state, proposals, worker),
                 proposals,
                 worker);
         DecidingStateMachine<C, R> deciding = settings.deciding();
-        report = new OutboxAndTimerStatusReporter(
+        report = new EffectStatusReporter(
                 state, limits, dispatcher, proposals, gaps, deciding, settings.group, identity.clusterId());
         decisions = deciding == null
                 ? null
@@ -146,7 +146,7 @@ public final class OutboxAndTimerComponents implements AutoCloseable {
                         settings,
                         new DecidingStateMachineRunner.Conditions(
                                 beginPolicy,
-                                closure,
+                                deletionFence,
                                 limits,
                                 report,
                                 required,
@@ -171,23 +171,23 @@ public final class OutboxAndTimerComponents implements AutoCloseable {
         admission = new OutboxBackpressureGate(
                 state,
                 beginPolicy,
-                closure,
+                deletionFence,
                 limits,
-                pacer,
+                throttle,
                 report,
                 settings,
                 context.dialect().format(),
                 proposals);
         MessageAckFetcher receipts = new MessageAckFetcher(state, addresses, proposals, work::readyTerm);
         intake = new InterGroupMessageReceiver<>(
-                settings, state, beginPolicy, addresses, receipts, closure, limits, pacer, report, proposals);
-        control = new OutboxAdminRequestHandler(
-                state, report, beginPolicy, gaps, closure, proposals, this::wake, identity.clusterId());
+                settings, state, beginPolicy, addresses, receipts, deletionFence, limits, throttle, report, proposals);
+        admin = new OutboxAdminRequestHandler(
+                state, report, beginPolicy, gaps, deletionFence, proposals, this::wake, identity.clusterId());
         IdempotencyKeyMemoryTracker keyAccounting = new IdempotencyKeyMemoryTracker(limits, worker, resources.timing);
         state.onUnrecorded(work::wake);
         state.onChange(growthBytes -> {
             if (decisions == null) {
-                pacer.onGrowth(growthBytes);
+                throttle.onGrowth(growthBytes);
             } else {
                 // A DecidingStateMachine checks the free memory itself before it proposes commands, so only notify it
                 // of the change. Throttling its commands would also slow down incoming messages.
@@ -224,7 +224,7 @@ public final class OutboxAndTimerComponents implements AutoCloseable {
 
     /** Returns why the member is not ready although it has caught up, or the empty string if the member is ready. */
     String unreadyReason() {
-        return changes.isUnready() ? ChecksumMismatchResolver.UNREADY : schemaProblem.get();
+        return mismatches.isUnready() ? ChecksumMismatchResolver.UNREADY : schemaProblem.get();
     }
 
     List<String> warnings() {
@@ -249,19 +249,19 @@ public final class OutboxAndTimerComponents implements AutoCloseable {
      * application produced different effects than the log records.
      */
     public boolean areWithheld() {
-        return changes.withholdsEffects();
+        return mismatches.withholdsEffects();
     }
 
     public EffectsStatus status() {
         return report.status();
     }
 
-    public OutboxAndTimerState state() {
+    public EffectState state() {
         return state;
     }
 
     public OutboxAdminRequestHandler control() {
-        return control;
+        return admin;
     }
 
     @Override

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>From version 9 of the data format on, the effects are first put in a {@linkplain #normalize canonical order}. That
  * order and the numbering of the effects are part of the log format. Used only by the state machine's thread.
  */
-final class SideEffectCollector<C> implements Effects<C> {
+final class EffectCollector<C> implements Effects<C> {
     /**
      * The kind of a call on {@link Effects}. Each kind has a {@code code}, which represents it in the checksum of the
      * side effects (events, messages and timers). It also has a {@code counter}, the index of the counter that numbers
@@ -62,7 +62,7 @@ final class SideEffectCollector<C> implements Effects<C> {
 
     private static final byte[] NO_PAYLOAD = {};
 
-    private final OutboxAndTimerState state;
+    private final EffectState state;
     private final Codec<C> commands;
     private final EntryInfo entry;
     private final long term;
@@ -73,7 +73,7 @@ final class SideEffectCollector<C> implements Effects<C> {
      */
     private @Nullable List<Call> calls = new ArrayList<>();
 
-    SideEffectCollector(OutboxAndTimerState state, Codec<C> commands, EntryInfo entry, long term) {
+    EffectCollector(EffectState state, Codec<C> commands, EntryInfo entry, long term) {
         this.state = state;
         this.commands = commands;
         this.entry = entry;
@@ -208,11 +208,11 @@ final class SideEffectCollector<C> implements Effects<C> {
         String name = call.kind == Kind.RETURN ? TimerNameCodec.OF_RETURN + id : call.name;
         switch (call.kind) {
             case EVENT, MESSAGE ->
-                state.outboxes.add(outboxOf(call), new PendingSideEffect(id, now().toEpochMilli(), "", call.payload));
-            case TIMER, RETURN -> state.timers.put(new PendingSideEffect(id, call.number, name, call.payload));
+                state.outboxes.add(outboxOf(call), new PendingEffect(id, now().toEpochMilli(), "", call.payload));
+            case TIMER, RETURN -> state.timers.put(new PendingEffect(id, call.number, name, call.payload));
             case CANCEL -> state.timers.remove(name);
         }
-        return DeterminismChecksumBuffer.of(call.kind.code, id.position(), name, call.number);
+        return EffectDigestBuffer.of(call.kind.code, id.position(), name, call.number);
     }
 
     void close() {

@@ -6,10 +6,10 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
+import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.MessageDeliveryPositions;
-import dev.coracle.internal.effects.state.OutboxAndTimerState;
 import dev.coracle.internal.effects.state.OutboxQueueId;
-import dev.coracle.internal.effects.state.PendingSideEffect;
+import dev.coracle.internal.effects.state.PendingEffect;
 import dev.coracle.internal.effects.state.TimerNameCodec;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.LeaderTaskContext;
@@ -32,11 +32,11 @@ import org.jspecify.annotations.Nullable;
  *     carry two numbers
  * @param state the leader's state of the effects, from which the query is answered; null in a client
  */
-public record OutboxAndTimerQueryTask<T>(
+public record EffectQueryTask<T>(
         Question<T> question,
         String name,
         EffectId id,
-        @Nullable OutboxAndTimerState state) implements LeaderTask<T> {
+        @Nullable EffectState state) implements LeaderTask<T> {
     static final int MAX_TIMERS = 1000;
 
     interface Reader<T> {
@@ -50,7 +50,7 @@ public record OutboxAndTimerQueryTask<T>(
      */
     record Question<T>(
             int number,
-            BiFunction<OutboxAndTimerState, OutboxAndTimerQueryTask<T>, T> answer,
+            BiFunction<EffectState, EffectQueryTask<T>, T> answer,
             BiConsumer<T, ByteWriter> writer,
             Reader<T> reader) {}
 
@@ -75,24 +75,21 @@ public record OutboxAndTimerQueryTask<T>(
             (state, task) -> state.countUpTo(OutboxQueueId.ofTopic(task.name), task.id),
             (count, out) -> out.int64(count),
             in -> in.int64("count"));
-    static final Question<List<PendingTimer>> TIMERS = new Question<>(
-            4,
-            OutboxAndTimerQueryTask::listTimers,
-            OutboxAndTimerQueryTask::writeTimers,
-            OutboxAndTimerQueryTask::readTimers);
+    static final Question<List<PendingTimer>> TIMERS =
+            new Question<>(4, EffectQueryTask::listTimers, EffectQueryTask::writeTimers, EffectQueryTask::readTimers);
 
     private static final Question<Long> RETURN_COUNT =
             new Question<>(5, (state, task) -> state.countReturns(task.name), EVENT_COUNT.writer, EVENT_COUNT.reader);
 
-    public static OutboxAndTimerQueryTask<Long> returnsTo(String sender) {
-        return new OutboxAndTimerQueryTask<>(RETURN_COUNT, sender, EffectId.NONE, null);
+    public static EffectQueryTask<Long> returnsTo(String sender) {
+        return new EffectQueryTask<>(RETURN_COUNT, sender, EffectId.NONE, null);
     }
 
-    public static OutboxAndTimerQueryTask<MessageDeliveryPositions> positionsOf(String group) {
-        return new OutboxAndTimerQueryTask<>(POSITIONS, group, EffectId.NONE, null);
+    public static EffectQueryTask<MessageDeliveryPositions> positionsOf(String group) {
+        return new EffectQueryTask<>(POSITIONS, group, EffectId.NONE, null);
     }
 
-    static OutboxAndTimerQueryTask<DeliveryReceipt> receiptFor(String group, long sender) {
+    static EffectQueryTask<DeliveryReceipt> receiptFor(String group, long sender) {
         return receiptFor(group, sender, 0);
     }
 
@@ -102,15 +99,15 @@ public record OutboxAndTimerQueryTask<T>(
      * @param index the log index that must be applied before the query runs, or 0 for a linearizable read. Passing an
      *     index avoids waiting for a slow state machine to apply later entries
      */
-    static OutboxAndTimerQueryTask<DeliveryReceipt> receiptFor(String group, long sender, long index) {
-        return new OutboxAndTimerQueryTask<>(RECEIPT, group, new EffectId(index, sender, 0), null);
+    static EffectQueryTask<DeliveryReceipt> receiptFor(String group, long sender, long index) {
+        return new EffectQueryTask<>(RECEIPT, group, new EffectId(index, sender, 0), null);
     }
 
-    public static OutboxAndTimerQueryTask<?> read(ByteReader in, OutboxAndTimerState state) throws MalformedException {
+    public static EffectQueryTask<?> read(ByteReader in, EffectState state) throws MalformedException {
         int number = in.int8("question");
         for (Question<?> known : List.of(POSITIONS, RECEIPT, EVENT_COUNT, TIMERS, RETURN_COUNT)) {
             if (known.number == number) {
-                return new OutboxAndTimerQueryTask<>(known, in.text("name"), PendingSideEffect.readId(in), state);
+                return new EffectQueryTask<>(known, in.text("name"), PendingEffect.readId(in), state);
             }
         }
         throw new MalformedException("question", number + " is not known here, update this node");
@@ -133,12 +130,12 @@ public record OutboxAndTimerQueryTask<T>(
 
     @Override
     public void write(ByteWriter out) {
-        PendingSideEffect.writeId(id, out.int8(question.number).text(name));
+        PendingEffect.writeId(id, out.int8(question.number).text(name));
     }
 
     @Override
     public void perform(LeaderTaskContext local, long deadlineNanos, Reply<T> reply) {
-        OutboxAndTimerState effects = Objects.requireNonNull(state);
+        EffectState effects = Objects.requireNonNull(state);
         T known = question.number == RECEIPT.number && id.term() > 0
                 ? effects.ifApplied(id.term(), () -> question.answer.apply(effects, this))
                 : null;
@@ -159,7 +156,7 @@ public record OutboxAndTimerQueryTask<T>(
         return question.reader.read(in);
     }
 
-    private static List<PendingTimer> listTimers(OutboxAndTimerState state, OutboxAndTimerQueryTask<?> task) {
+    private static List<PendingTimer> listTimers(EffectState state, EffectQueryTask<?> task) {
         return state.firstTimers((int) Math.max(1, Math.min(task.id.index(), MAX_TIMERS))).stream()
                 .map(timer -> new PendingTimer(
                         TimerNameCodec.shown(timer.name()), Instant.ofEpochMilli(timer.timeMillis()), timer.id()))
@@ -168,7 +165,7 @@ public record OutboxAndTimerQueryTask<T>(
 
     private static void writeTimers(List<PendingTimer> timers, ByteWriter out) {
         out.int32(timers.size());
-        timers.forEach(timer -> PendingSideEffect.writeId(
+        timers.forEach(timer -> PendingEffect.writeId(
                 timer.id(), out.text(timer.name()).int64(timer.time().toEpochMilli())));
     }
 
@@ -176,7 +173,7 @@ public record OutboxAndTimerQueryTask<T>(
         List<PendingTimer> timers = new ArrayList<>();
         for (int left = in.count("timers", 1); left > 0; left--) {
             timers.add(new PendingTimer(
-                    in.text("name"), Instant.ofEpochMilli(in.int64("time")), PendingSideEffect.readId(in)));
+                    in.text("name"), Instant.ofEpochMilli(in.int64("time")), PendingEffect.readId(in)));
         }
         return timers;
     }

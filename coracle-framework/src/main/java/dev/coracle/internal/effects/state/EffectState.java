@@ -24,10 +24,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The replicated state of a group's effects: its pending events, messages and timers, and its idempotency keys. Only
- * {@link OutboxAndTimerEntryApplier} modifies it, on the state machine's thread and under this object's lock. That lock
+ * {@link EffectEntryApplier} modifies it, on the state machine's thread and under this object's lock. That lock
  * is never held while application code runs. The public methods may be called from any thread.
  */
-public final class OutboxAndTimerState {
+public final class EffectState {
     /** The error message with which a group refuses commands while it is being deleted. */
     public static final String CLOSED = "the group is being deleted";
 
@@ -42,13 +42,13 @@ public final class OutboxAndTimerState {
     /**
      * The snapshot format version that adds two fields: the digests (checksums) of the group's events, messages and
      * timers, and whether the group is being deleted and so refuses input. This version is written once the group has
-     * applied a {@link OutboxAndTimerLogEntry.StartRecording} entry.
+     * applied an {@link EffectLogEntry.StartRecording} entry.
      */
     private static final int WITH_DIGESTS = 3;
 
     /**
      * The snapshot format version of a group that sorts each command's events, messages and timers into a canonical
-     * order; see {@link OutboxAndTimerLogEntry.StartNormalizing}. The layout is the same as in version 3.
+     * order; see {@link EffectLogEntry.StartNormalizing}. The layout is the same as in version 3.
      */
     private static final int NORMALIZING = 4;
 
@@ -77,14 +77,14 @@ public final class OutboxAndTimerState {
             EffectId predecessor,
             boolean acceptsGap,
             long mark,
-            List<PendingSideEffect> items) {
+            List<PendingEffect> items) {
         public EffectId last() {
             return items.get(items.size() - 1).id();
         }
     }
 
     /** Describes the undelivered events or messages in one outbox. Created only for outboxes that are not empty. */
-    public record Pending(OutboxQueueId address, int count, long bytes, PendingSideEffect oldest, EffectId newest) {}
+    public record Pending(OutboxQueueId address, int count, long bytes, PendingEffect oldest, EffectId newest) {}
 
     /**
      * The counters that an {@code EffectsStatus} reports. {@code firstTimerMillis} is {@link Long#MAX_VALUE} if there
@@ -97,9 +97,9 @@ public final class OutboxAndTimerState {
     DueTimeOrderedSet timers = new DueTimeOrderedSet();
     DueTimeOrderedSet keys = new DueTimeOrderedSet();
     BackupCutoffCalculator marks = new BackupCutoffCalculator(0);
-    volatile DeterminismChecksumBuffer digests = new DeterminismChecksumBuffer();
+    volatile EffectDigestBuffer digests = new EffectDigestBuffer();
 
-    volatile OutboxAndTimerLogEntry.CloseGroup closure = OutboxAndTimerLogEntry.CloseGroup.OPEN;
+    volatile EffectLogEntry.CloseGroup closure = EffectLogEntry.CloseGroup.OPEN;
 
     /**
      * The number of fired timers whose command the state machine has refused since this member started. Not replicated.
@@ -216,7 +216,7 @@ public final class OutboxAndTimerState {
      * Returns a log entry with the digest (checksum) of the events, messages and timers that no logged digest covers
      * yet, or null if there are none.
      */
-    public synchronized OutboxAndTimerLogEntry.@Nullable Digest nextDigest(int applicationVersion) {
+    public synchronized EffectLogEntry.@Nullable Digest nextDigest(int applicationVersion) {
         return digests.next(applicationVersion);
     }
 
@@ -225,7 +225,7 @@ public final class OutboxAndTimerState {
         return untilMillis != 0 && nowMillis < untilMillis;
     }
 
-    public OutboxAndTimerLogEntry.CloseGroup closure() {
+    public EffectLogEntry.CloseGroup closure() {
         return closure;
     }
 
@@ -268,7 +268,7 @@ public final class OutboxAndTimerState {
      * by log entries with an index greater than {@code after} and at most {@code last}.
      */
     synchronized String describePending(long after, long last) {
-        Predicate<PendingSideEffect> isInRange =
+        Predicate<PendingEffect> isInRange =
                 item -> after < item.id().index() && item.id().index() <= last;
         List<String> found = new ArrayList<>();
         outboxes.all().forEach((address, outbox) -> {
@@ -302,7 +302,7 @@ public final class OutboxAndTimerState {
             return null;
         }
         int first = outbox.placeAfter(sent);
-        List<PendingSideEffect> items = new ArrayList<>();
+        List<PendingEffect> items = new ArrayList<>();
         long bytes = 0;
         for (int place = first;
                 place < outbox.size() && digests.covers(outbox.get(place)) && bytes < maxBytes;
@@ -367,11 +367,11 @@ public final class OutboxAndTimerState {
     }
 
     /** Returns the timers that may fire now, in firing order. */
-    public synchronized List<PendingSideEffect> dueTimers(long nowMillis, int limit) {
+    public synchronized List<PendingEffect> dueTimers(long nowMillis, int limit) {
         return timers.first(limit, timer -> timer.timeMillis() <= nowMillis && digests.covers(timer));
     }
 
-    public synchronized List<PendingSideEffect> firstTimers(int limit) {
+    public synchronized List<PendingEffect> firstTimers(int limit) {
         return timers.first(limit, timer -> true);
     }
 
@@ -411,7 +411,7 @@ public final class OutboxAndTimerState {
 
     /** Returns whether an idempotency key is stored and has not expired. */
     public synchronized boolean hasKey(String name, long nowMillis) {
-        PendingSideEffect key = keys.get(name);
+        PendingEffect key = keys.get(name);
         return key != null && key.timeMillis() > nowMillis;
     }
 
@@ -457,12 +457,12 @@ public final class OutboxAndTimerState {
         long returnedCount = returned;
         Map<Long, EffectId> senders = new TreeMap<>(received);
         Map<String, RecipientNameBinding> bindings = new TreeMap<>(outboxes.bindings);
-        List<OutboxAndTimerSnapshotSection> sections = List.of(outboxes.pin(), timers.pin(), keys.pin());
+        List<EffectSnapshotSection> sections = List.of(outboxes.pin(), timers.pin(), keys.pin());
         int version = normalizing
                 ? NORMALIZING
                 : isRecording() ? WITH_DIGESTS : bindings.isEmpty() ? FIRST_VERSION : WITH_BINDINGS;
-        OutboxAndTimerSnapshotSection pinnedDigests = digests.pin();
-        OutboxAndTimerLogEntry.CloseGroup pinnedClosure = closure;
+        EffectSnapshotSection pinnedDigests = digests.pin();
+        EffectLogEntry.CloseGroup pinnedClosure = closure;
         return target -> {
             DataOutputStream out = ChunkedSnapshotSection.writeTo(target);
             out.writeByte(version);
@@ -472,9 +472,9 @@ public final class OutboxAndTimerState {
             out.writeInt(senders.size());
             for (Map.Entry<Long, EffectId> sender : senders.entrySet()) {
                 out.writeLong(sender.getKey());
-                PendingSideEffect.writeId(sender.getValue(), out);
+                PendingEffect.writeId(sender.getValue(), out);
             }
-            for (OutboxAndTimerSnapshotSection section : sections) {
+            for (EffectSnapshotSection section : sections) {
                 section.write(out);
             }
             if (version >= WITH_BINDINGS) {
@@ -515,13 +515,13 @@ public final class OutboxAndTimerState {
             throw new IOException(
                     "the snapshot's effects have version " + version + ", which is not known here, update this node");
         }
-        OutboxAndTimerState read = new OutboxAndTimerState();
+        EffectState read = new EffectState();
         read.normalizing = version >= NORMALIZING;
         read.origin = EventSourceIdentity.read(in);
         read.marks = new BackupCutoffCalculator(in.readLong());
         read.returned = in.readLong();
         for (int left = in.readInt(); left > 0; left--) {
-            read.received.put(in.readLong(), PendingSideEffect.readId(in));
+            read.received.put(in.readLong(), PendingEffect.readId(in));
         }
         read.outboxes.read(in);
         read.timers.read(in);
@@ -532,7 +532,7 @@ public final class OutboxAndTimerState {
         }
         if (version >= WITH_DIGESTS) {
             read.digests.read(in);
-            read.closure = new OutboxAndTimerLogEntry.CloseGroup(in.readLong(), in.readLong());
+            read.closure = new EffectLogEntry.CloseGroup(in.readLong(), in.readLong());
         }
         if (in.read() >= 0) {
             throw new IOException("bytes follow the end of the snapshot's effects");
@@ -540,7 +540,7 @@ public final class OutboxAndTimerState {
         adopt(read);
     }
 
-    private synchronized void adopt(OutboxAndTimerState read) {
+    private synchronized void adopt(EffectState read) {
         outboxes = read.outboxes;
         timers = read.timers;
         keys = read.keys;

@@ -3,12 +3,12 @@ package dev.coracle.internal.effects.leader;
 import dev.coracle.internal.base.GroupMemberIdentity;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.effects.state.OutboxAndTimerEntryApplier;
-import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.EffectEntryApplier;
+import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.settings.CompatibilityVersion;
-import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.version.CommandVersionGate;
 import dev.coracle.internal.version.MemberVersionProvider;
 import dev.coracle.node.Failure;
@@ -20,12 +20,12 @@ import org.jspecify.annotations.Nullable;
  * Decides when a group enables effects (outgoing events, messages and timers) by logging its {@code Begin} entry, and
  * which requests must wait for that entry. Thread-safe.
  */
-public final class OutboxAndTimerEnablementPolicy {
-    private final OutboxAndTimerState state;
+public final class EffectEnablementPolicy {
+    private final EffectState state;
     private final BooleanSupplier hasHistory;
     private final MemberVersionProvider versions;
     private final CommandVersionGate gate;
-    private final MemberClockAndTimeouts timing;
+    private final MemberTiming timing;
     private final RequiredVersionProposer logVersion;
     private final int since;
 
@@ -34,13 +34,13 @@ public final class OutboxAndTimerEnablementPolicy {
      * not allow the group's commands to produce events, messages or timers. It is needed by a group that only receives
      * messages, and by a group that was restored under a new name.
      */
-    private final OutboxAndTimerEnablementProposer identity;
+    private final EffectEnablementProposer identity;
 
     /**
      * Proposes the entry that allows commands to produce events, messages and timers. Null unless the state machine is
      * an {@code ActiveStateMachine}.
      */
-    private final @Nullable OutboxAndTimerEnablementProposer effects;
+    private final @Nullable EffectEnablementProposer effects;
 
     /**
      * Whether enabling events, messages and timers has failed because some member's release might not support them.
@@ -48,11 +48,11 @@ public final class OutboxAndTimerEnablementPolicy {
      */
     private volatile boolean refused;
 
-    public OutboxAndTimerEnablementPolicy(
-            OutboxAndTimerEntryApplier<?, ?> rules,
+    public EffectEnablementPolicy(
+            EffectEntryApplier<?, ?> rules,
             MemberConfiguration<?, ?, ?> settings,
             GroupMemberIdentity member,
-            OutboxAndTimerEntryProposer proposals,
+            EffectEntryProposer proposals,
             RetryAndDeadlineScheduler timer,
             CommandVersionGate gate,
             MemberVersionProvider versions,
@@ -67,15 +67,15 @@ public final class OutboxAndTimerEnablementPolicy {
         CompatibilityVersion needed = new CompatibilityVersion(CompatibilityVersion.EFFECTS.level(), false, since);
         // since == 0 means that every version of the application has used events, messages or timers. In that case,
         // assume that an unreachable member supports them, instead of waiting for it.
-        OutboxAndTimerEnablementProposer.VersionCheck check = since == 0
+        EffectEnablementProposer.VersionCheck check = since == 0
                 ? (deadline, reply, next) -> versions.unlessAnyIsOlder(needed, deadline, reply, next)
                 : (deadline, reply, next) -> gate.pass(needed, deadline, reply, next);
-        OutboxAndTimerEnablementProposer.VersionCheck raising =
+        EffectEnablementProposer.VersionCheck raising =
                 (deadline, reply, next) -> check.pass(deadline, reply, () -> logVersion.raiseIfNew(next));
         effects = settings.hasEffects()
-                ? new OutboxAndTimerEnablementProposer(state, proposals, timer, raising, member, settings.group, true)
+                ? new EffectEnablementProposer(state, proposals, timer, raising, member, settings.group, true)
                 : null;
-        identity = new OutboxAndTimerEnablementProposer(
+        identity = new EffectEnablementProposer(
                 state,
                 proposals,
                 timer,
