@@ -30,12 +30,12 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "bench",
         description = {
-            "Measures a cluster of durable nodes on this machine, beside what its disk alone does.",
+            "Benchmarks a cluster on this machine.",
             "",
-            "The nodes run in one process, talk over loopback, and acknowledge nothing before a majority has it on disk."
-                    + " One client keeps a fixed number of proposals under way. Right before and after each measurement"
-                    + " small writes with an fdatasync each are timed on the same file system: rates and latencies are"
-                    + " given in those as well, which lets machines be compared.",
+            "The members run in one process, communicate over loopback, and acknowledge a write once a"
+                    + " majority has it on disk. One client keeps a fixed number of proposals in flight. Results"
+                    + " are also given relative to the disk's fdatasync time, measured before and after each run,"
+                    + " so that machines can be compared.",
         },
         mixinStandardHelpOptions = true,
         subcommands = {CoreBenchCommand.class, WalBenchCommand.class, DiskBenchCommand.class})
@@ -63,7 +63,7 @@ public final class BenchCommand implements Callable<Integer> {
             names = "--nodes",
             paramLabel = "NUMBER",
             defaultValue = "3",
-            description = "The members of the cluster, 1 to " + MOST_NODES + "; default ${DEFAULT-VALUE}.")
+            description = "The number of members, 1 to " + MOST_NODES + "; default ${DEFAULT-VALUE}.")
     private int nodes;
 
     @Option(
@@ -72,8 +72,8 @@ public final class BenchCommand implements Callable<Integer> {
             split = "\\s*,\\s*",
             splitSynopsisLabel = ",",
             defaultValue = "1,64,256,1024",
-            description = "How many proposals are under way, 1 to " + MOST_IN_FLIGHT
-                    + "; each of several is measured for itself; default ${DEFAULT-VALUE}.")
+            description = "How many proposals are in flight, 1 to " + MOST_IN_FLIGHT
+                    + "; each value is measured separately; default ${DEFAULT-VALUE}.")
     private int[] inFlight;
 
     @Option(
@@ -87,14 +87,14 @@ public final class BenchCommand implements Callable<Integer> {
             names = "--seconds",
             paramLabel = "SECONDS",
             defaultValue = "10",
-            description = "How long each is measured, 1 to " + MOST_SECONDS + "; default ${DEFAULT-VALUE}.")
+            description = "The duration of each measurement, 1 to " + MOST_SECONDS + "; default ${DEFAULT-VALUE}.")
     private int seconds;
 
     @Option(
             names = "--warm-up",
             paramLabel = "SECONDS",
             defaultValue = "3",
-            description = "How long each runs before that, 0 to " + MOST_SECONDS + "; default ${DEFAULT-VALUE}.")
+            description = "The warm-up before each measurement, 0 to " + MOST_SECONDS + "; default ${DEFAULT-VALUE}.")
     private int warmUpSeconds;
 
     @Option(
@@ -102,26 +102,24 @@ public final class BenchCommand implements Callable<Integer> {
             paramLabel = "WHOM",
             defaultValue = "leader",
             converter = ProposalTarget.Converter.class,
-            description = "Who is asked: the leader, or any member in turn (leader, any); default ${DEFAULT-VALUE}.")
+            description =
+                    "Where requests are sent: the leader, or any member in turn (leader, any); default ${DEFAULT-VALUE}.")
     private ProposalTarget via;
 
     @Option(
             names = "--reads",
             paramLabel = "PERCENT",
             defaultValue = "0",
-            description = "How many of a hundred are linearizable reads instead of proposals, 0 to 100; default"
-                    + " ${DEFAULT-VALUE}.")
+            description = "The percentage of requests that are linearizable reads, 0 to 100; default ${DEFAULT-VALUE}.")
     private int readPercent;
 
     @Option(
             names = "--data-dir",
             paramLabel = "DIR",
-            description =
-                    "Where the directory of the run is made and deleted, on the file system to be measured; by default"
-                            + " where the system keeps temporary files.")
+            description = "A directory on the file system to measure; default: the system's temporary directory.")
     private @Nullable Path dataDirectory;
 
-    @Option(names = "--json", paramLabel = "FILE", description = "Writes everything that was found out to this file.")
+    @Option(names = "--json", paramLabel = "FILE", description = "Writes all results to this file.")
     private @Nullable Path json;
 
     /** Creates the command. Picocli sets its options. */

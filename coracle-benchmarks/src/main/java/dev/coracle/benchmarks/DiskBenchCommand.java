@@ -25,10 +25,11 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "disk",
         description = {
-            "Measures a state that is larger than the heap: restarts, snapshots, memory and transfers.",
+            "Benchmarks a state that is larger than the heap.",
             "",
-            "Up to three members run as processes with -Xmx256m and keep rows of 1,000 random bytes in RocksDB. The rows"
-                    + " are loaded in the order of their keys and changed at random. Needs Linux.",
+            "Measures restarts, snapshots, memory and transfers. Up to three members run as processes"
+                    + " with -Xmx256m and keep rows of 1,000 random bytes in RocksDB. The rows are loaded in the"
+                    + " order of their keys and changed at random. Needs Linux.",
         },
         mixinStandardHelpOptions = true)
 final class DiskBenchCommand implements Callable<Integer> {
@@ -51,21 +52,20 @@ final class DiskBenchCommand implements Callable<Integer> {
             split = "\\s*,\\s*",
             splitSynopsisLabel = ",",
             defaultValue = "400,4000",
-            description = "The sizes of the state, each measured for itself; default ${DEFAULT-VALUE}.")
+            description = "The sizes of the state, each measured separately; default ${DEFAULT-VALUE}.")
     private List<Integer> sizes = List.of();
 
     @Option(
             names = "--away",
             paramLabel = "SECONDS",
             defaultValue = "10",
-            description = "How long a member is away under load; default ${DEFAULT-VALUE}.")
+            description = "How long a member is down under load; default ${DEFAULT-VALUE}.")
     private int awaySeconds;
 
     @Option(
             names = {"--data-dir", "--dir"},
             paramLabel = "DIR",
-            description = "Where the directory of the run is made and deleted; by default where the system keeps"
-                    + " temporary files. Needs about six times --megabytes.")
+            description = "The directory for temporary data; default: the system's. Needs about six times --megabytes.")
     private @Nullable Path dataDirectory;
 
     private final List<Process> processes = new CopyOnWriteArrayList<>();

@@ -23,11 +23,11 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "wal",
         description = {
-            "Measures the log alone: appends with one fdatasync a batch, and its replay.",
+            "Benchmarks appends to the write-ahead log, and its replay.",
             "",
-            "Each is measured in turns with the least that could do the same: writes of bytes that are encoded already,"
-                    + " with the same fdatasyncs; and a read in large pieces that computes nothing but a checksum. The"
-                    + " medians of the ratios, turn by turn, are what counts: they say much the same on a busy machine.",
+            "Each measurement alternates with a baseline: writing pre-encoded bytes with the same"
+                    + " fdatasync calls, or reading large chunks and computing only a checksum. Compare the median"
+                    + " ratios, which change little on a busy machine.",
         },
         mixinStandardHelpOptions = true)
 final class WalBenchCommand implements Callable<Integer> {
@@ -56,27 +56,26 @@ final class WalBenchCommand implements Callable<Integer> {
             names = "--warm-up",
             paramLabel = "SECONDS",
             defaultValue = "3",
-            description =
-                    "How long each runs before that, 0 to " + BenchCommand.MOST_SECONDS + "; default ${DEFAULT-VALUE}.")
+            description = "The warm-up before each measurement, 0 to " + BenchCommand.MOST_SECONDS
+                    + "; default ${DEFAULT-VALUE}.")
     private int warmUpSeconds;
 
     @Option(
             names = "--segment-bytes",
             paramLabel = "BYTES",
             defaultValue = "64000000",
-            description = "The size of the log's files, " + LEAST_SEGMENT_BYTES + " to " + MOST_SEGMENT_BYTES
+            description = "The size of a log segment, " + LEAST_SEGMENT_BYTES + " to " + MOST_SEGMENT_BYTES
                     + "; default ${DEFAULT-VALUE}.")
     private int segmentBytes;
 
     @Option(
             names = {"--data-dir", "--dir"},
             paramLabel = "DIR",
-            description =
-                    "Where the directory of the run is made and deleted, on the file system to be measured; by default"
-                            + " where the system keeps temporary files. Needs five times --segment-bytes.")
+            description = "A directory on the file system to measure; default: the system's temporary directory. Needs"
+                    + " five times --segment-bytes.")
     private @Nullable Path dataDirectory;
 
-    @Option(names = "--json", paramLabel = "FILE", description = "Writes everything that was found out to this file.")
+    @Option(names = "--json", paramLabel = "FILE", description = "Writes all results to this file.")
     private @Nullable Path json;
 
     /** Creates the command. Picocli sets its options. */

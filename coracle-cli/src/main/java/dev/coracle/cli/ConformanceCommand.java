@@ -13,8 +13,7 @@ import picocli.CommandLine.Parameters;
  */
 @Command(
         name = "conformance",
-        description =
-                "Runs scripts in the format of etcd's raft and compares what the core does with what they expect.",
+        description = "Runs the test scripts of etcd's raft against the core.",
         mixinStandardHelpOptions = true,
         versionProvider = CoracleCommand.Version.class,
         exitCodeListHeading = "%nExit status:%n",
@@ -24,7 +23,7 @@ import picocli.CommandLine.Parameters;
             Conformance.NOTHING_TO_RUN + ":a path could not be read, or there was no script",
         })
 final class ConformanceCommand implements Callable<Integer> {
-    @Parameters(paramLabel = "PATH", arity = "1..*", description = "A script, or a folder whose *.txt are scripts.")
+    @Parameters(paramLabel = "PATH", arity = "1..*", description = "A script, or a directory of *.txt scripts.")
     private List<Path> paths;
 
     @Override

@@ -1,5 +1,6 @@
 package dev.coracle.cli;
 
+import dev.coracle.commands.internal.GroupedCommandList;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -22,13 +23,14 @@ import picocli.CommandLine.Spec;
         },
         mixinStandardHelpOptions = true,
         versionProvider = CoracleCommand.Version.class,
+        modelTransformer = CoracleCommand.Headings.class,
         synopsisSubcommandLabel = "COMMAND",
         footer = {
             "",
             "Environment:",
-            "  CORACLE_LOG   what is logged to the standard error: a level (debug), or",
-            "                levels of loggers (dev.coracle.node=debug,io.grpc=info)",
-            "  CORACLE_...   options of memstore, store, and commands that ask members:",
+            "  CORACLE_LOG   the log level (debug), or levels per logger",
+            "                (dev.coracle.node=debug,io.grpc=info)",
+            "  CORACLE_...   options of memstore, store, and the client commands:",
             "                --data-dir is also CORACLE_DATA_DIR",
         })
 final class CoracleCommand implements Runnable {
@@ -38,6 +40,20 @@ final class CoracleCommand implements Runnable {
     @Override
     public void run() {
         throw new ParameterException(spec.commandLine(), "Missing command");
+    }
+
+    /** Groups the commands in the help. */
+    static final class Headings implements CommandLine.IModelTransformer {
+        @Override
+        public CommandSpec transform(CommandSpec command) {
+            return new GroupedCommandList()
+                    .group("Operations", "cluster", "entities", "locks")
+                    .group("Setup", "store", "tls", "generate-completion")
+                    .group("Diagnostics", "describe", "wal")
+                    .group("Demos and examples", "demo", "memstore", "raftexample")
+                    .group("Test tools", "bench", "simulate", "torture", "conformance")
+                    .applyTo(command);
+        }
     }
 
     /** Provides the build's version from the jar's manifest. */

@@ -28,7 +28,7 @@ import picocli.CommandLine;
 
 /** The entry point of the command line. */
 public final class Main {
-    /** The commands by name, in the order of the help text: the most common ones first. */
+    /** The commands by name. {@link CoracleCommand.Headings} orders them in the help. */
     private static final Map<String, Supplier<Object>> COMMANDS = new LinkedHashMap<>();
 
     static {
@@ -106,7 +106,7 @@ public final class Main {
                 throw e;
             }
             err.println("coracle: a state on disk needs RocksDB, which the archive leaves out for its size. Copy"
-                    + " coracle-cli/target/lib/rocksdbjni-*.jar from a build into the folder lib");
+                    + " coracle-cli/target/lib/rocksdbjni-*.jar from a build into the lib directory");
             return CommandLine.ExitCode.SOFTWARE;
         }
     }

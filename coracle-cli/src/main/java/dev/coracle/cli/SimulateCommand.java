@@ -32,9 +32,9 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "simulate",
         description = {
-            "Runs whole clusters in simulated time, disks and networks, under faults that a seed decides, and checks"
-                    + " what their clients saw. The same seed gives the same run.",
-            "A seed that fails is told with the command that runs it again.",
+            "Runs clusters in a deterministic simulation with faults.",
+            "Time, disks and networks are simulated, and the results that clients observe are checked."
+                    + " The same seed gives the same run. A failure prints the command that reproduces it.",
         },
         mixinStandardHelpOptions = true,
         versionProvider = CoracleCommand.Version.class,
@@ -79,10 +79,13 @@ final class SimulateCommand implements Callable<Integer> {
     @Option(names = "--seed", paramLabel = "S", description = "The first seed. Default: ${DEFAULT-VALUE}.")
     private long first = 1;
 
-    @Option(names = "--seeds", paramLabel = "N", description = "How many. Default: 20, or as many as --minutes allow.")
+    @Option(
+            names = "--seeds",
+            paramLabel = "N",
+            description = "The number of seeds. Default: 20, or as many as --minutes allow.")
     private Long count;
 
-    @Option(names = "--minutes", paramLabel = "M", description = "Begins no further seed after so many minutes.")
+    @Option(names = "--minutes", paramLabel = "M", description = "Starts no new seed after this many minutes.")
     private Integer minutes;
 
     @Option(
@@ -94,7 +97,7 @@ final class SimulateCommand implements Callable<Integer> {
     @Option(
             names = "--nodes",
             paramLabel = "K",
-            description = "How many members at first, 1 to 9. Default: the seed decides.")
+            description = "The initial number of members, 1 to 9. Default: the seed decides.")
     private int nodes;
 
     @Option(
@@ -102,26 +105,26 @@ final class SimulateCommand implements Callable<Integer> {
             paramLabel = "FAULT",
             split = "\\s*,\\s*",
             splitSynopsisLabel = ",",
-            description = "These alone, of which each seed has some: ${COMPLETION-CANDIDATES}.")
+            description = "The kinds of fault to choose from: ${COMPLETION-CANDIDATES}.")
     private List<Fault> faults;
 
     @Option(
             names = "--only-faults",
             paramLabel = "NUMBERS",
-            description = "Of a seed's faults only these, such as 3,7-9. Default: ${DEFAULT-VALUE}.")
+            description = "Injects only these of a seed's faults, such as 3,7-9. Default: ${DEFAULT-VALUE}.")
     private String onlyFaults = "all";
 
     @Option(
             names = "--only-operations",
             paramLabel = "NUMBERS",
-            description = "Of a seed's operations only these. Default: ${DEFAULT-VALUE}.")
+            description = "Runs only these of a seed's operations. Default: ${DEFAULT-VALUE}.")
     private String onlyOperations = "all";
 
     @Option(
             names = "--shrink",
             paramLabel = "N",
-            description = "How often the first seed that fails is run again to find fewer faults and operations that"
-                    + " make it fail; 0 for not at all. Default: ${DEFAULT-VALUE}.")
+            description = "The maximum number of reruns to minimize the first failing seed; 0 disables shrinking."
+                    + " Default: ${DEFAULT-VALUE}.")
     private int shrinkRuns = 200;
 
     @Option(names = "--trace", description = "Prints what happens to hosts and members.")

@@ -38,6 +38,28 @@ class MainTest {
     }
 
     @Test
+    void helpListsOperationsFirstAndTestToolsLast() {
+        run("--help");
+        assertThat(out.toString())
+                .containsSubsequence("Operations:", "  cluster ", "Test tools:", "  torture ")
+                .doesNotContain("Other commands");
+    }
+
+    @Test
+    void clusterHelpListsEveryCommandUnderAHeading() {
+        run("cluster", "--help");
+        assertThat(out.toString())
+                .containsSubsequence("Monitoring:", "  groups, shards ", "Backup and recovery:", "  backup ")
+                .doesNotContain("Other commands");
+    }
+
+    @Test
+    void helpShowsAnExampleWithTheFullCommandName() {
+        run("cluster", "status", "--help");
+        assertThat(out.toString()).containsSubsequence("Example:", "coracle cluster status --at ");
+    }
+
+    @Test
     void versionNamesTheProgram() {
         assertThat(run("--version")).isZero();
         assertThat(out.toString()).startsWith("coracle ");

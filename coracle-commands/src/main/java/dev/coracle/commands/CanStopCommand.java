@@ -21,9 +21,10 @@ import picocli.CommandLine.Parameters;
  */
 @Command(
         name = "can-stop",
-        description = "Tells whether every group keeps a majority that can commit without a member or host.",
+        footer = "%nExample:%n  ${COMMAND-FULL-NAME} 2 --wait 5m --at 10.0.0.1:7000",
+        description = "Checks whether a member or host can safely be stopped.",
         exitCodeListHeading = "%nExit status:%n",
-        exitCodeList = {"0:it may stop", "1:it may not: the text says why", "2:wrong arguments"})
+        exitCodeList = {"0:stopping is safe", "1:stopping is not safe; the reason is printed", "2:invalid arguments"})
 final class CanStopCommand extends MembershipCommands.Operation {
     private static final int MAX_LINES = 20;
     private static final long PAUSE_MILLIS = 500;
@@ -31,17 +32,17 @@ final class CanStopCommand extends MembershipCommands.Operation {
     @Parameters(
             paramLabel = "ID",
             converter = MemberIdConverter.class,
-            description = "The member's id, as status prints it.")
+            description = "The member's ID, as shown by cluster status.")
     private long id;
 
-    @Option(names = "--new-volume", description = "Asks whether it may lose its data too.")
+    @Option(names = "--new-volume", description = "Also checks that its data can safely be deleted.")
     private boolean newVolume;
 
     @Option(
             names = "--wait",
             paramLabel = "DURATION",
             converter = DurationConverter.class,
-            description = "Asks again for so long, until it may stop.")
+            description = "Waits up to this long until stopping is safe.")
     private Duration patience = Duration.ZERO;
 
     @Option(names = "--json", description = "Prints a JSON object.")

@@ -13,7 +13,7 @@ final class ClientOptions {
     @Option(
             names = "--cluster-name",
             paramLabel = "NAME",
-            description = "Talks only to a running cluster of this name (default: the first that answers).")
+            description = "The expected cluster name. A cluster with another name is refused.")
     private @Nullable String clusterName;
 
     @Mixin

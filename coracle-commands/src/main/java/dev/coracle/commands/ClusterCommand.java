@@ -6,6 +6,7 @@ import dev.coracle.StartException;
 import dev.coracle.StoppedHost;
 import dev.coracle.StoppedMember;
 import dev.coracle.StoreRevisions;
+import dev.coracle.commands.internal.GroupedCommandList;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.text.Phrase;
@@ -21,6 +22,7 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.IModelTransformer;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -34,7 +36,7 @@ import picocli.CommandLine.Spec;
  */
 @Command(
         name = "cluster",
-        description = "Takes care of clusters, whatever application they run.",
+        description = "Administers a cluster.",
         mixinStandardHelpOptions = true,
         versionProvider = ManifestVersionProvider.class,
         subcommands = {
@@ -67,6 +69,7 @@ import picocli.CommandLine.Spec;
             EffectsCommand.class,
             RequireVersionCommand.class
         },
+        modelTransformer = ClusterCommand.Headings.class,
         synopsisSubcommandLabel = "COMMAND")
 public final class ClusterCommand implements Runnable {
 
@@ -81,12 +84,37 @@ public final class ClusterCommand implements Runnable {
         throw new ParameterException(spec.commandLine(), "Missing command");
     }
 
+    /** Groups the subcommands in the help. */
+    static final class Headings implements IModelTransformer {
+        @Override
+        public CommandSpec transform(CommandSpec command) {
+            return new GroupedCommandList()
+                    .group("Monitoring", "status", "watch", "members", "groups", "effects", "verify")
+                    .group("Maintenance and upgrades", "can-stop", "transfer", "snapshot", "require")
+                    .group("Membership", "add", "replace", "remove", "promote", "demote")
+                    .group("Backup and recovery", "backup", "restore", "restore-groups", "recover", "recover-group")
+                    .group("Groups on hosts", "create", "delete", "restart", "repair")
+                    .group(
+                            "Replica placement on hosts",
+                            "placement",
+                            "balance",
+                            "drain",
+                            "move",
+                            "cancel-move",
+                            "pause-moves",
+                            "resume-moves")
+                    .applyTo(command);
+        }
+    }
+
     @Command(
             name = "backup",
+            footer = "%nExample:%n  ${COMMAND-FULL-NAME} monday.backup --at 10.0.0.1:7000",
             description = {
-                "Writes a backup of a running cluster, or of a member that does not run, to a file or a pipe.",
+                "Backs up a running cluster or a stopped member.",
                 "",
-                "That of a running cluster has everything that was acknowledged before, and holds up no command. That of hosts has all their groups, unless some are left out.",
+                "A backup of a running cluster contains all acknowledged writes, and does not block"
+                        + " commands. A backup of hosts contains all groups by default.",
             },
             mixinStandardHelpOptions = true,
             versionProvider = ManifestVersionProvider.class,
@@ -94,8 +122,8 @@ public final class ClusterCommand implements Runnable {
             exitCodeListHeading = "%nExit status:%n",
             exitCodeList = {
                 "0:the backup is complete",
-                "1:there is no new file, or the stream is incomplete: the text says why",
-                "2:wrong arguments"
+                "1:no file was written, or the stream is incomplete",
+                "2:invalid arguments"
             })
     int backup(
             @Parameters(
@@ -119,14 +147,14 @@ public final class ClusterCommand implements Runnable {
                 paramLabel = "HOST:PORT",
                 split = "\\s*,\\s*",
                 splitSynopsisLabel = ",",
-                description = "Members of the running cluster, by their Raft addresses: the first that delivers one.")
+                description = "The Raft addresses of running members, which are tried in order.")
         private List<String> addresses = List.of();
 
         @Option(
                 names = "--from",
                 paramLabel = "DIR",
                 description =
-                        "The data directory of a member that does not run. For hosts, repeat it: each group comes from its best replica.")
+                        "The data directory of a stopped member. For hosts, repeat it: each group comes from its best replica.")
         private List<Path> directories = List.of();
 
         void backup(OutputStream out, BackupOptions options) throws IOException, StartException, StorageException {
@@ -231,7 +259,7 @@ public final class ClusterCommand implements Runnable {
                 converter = DurationConverter.class,
                 defaultValue = "10s",
                 description =
-                        "How long a member may take to answer, apart from its snapshot (default: ${DEFAULT-VALUE}).")
+                        "How long a member may take to respond, excluding its snapshot (default: ${DEFAULT-VALUE}).")
         private Duration timeout = Duration.ZERO;
 
         @Mixin
@@ -253,17 +281,17 @@ public final class ClusterCommand implements Runnable {
 
     @Command(
             name = "restore",
+            footer = "%nExample:%n  ${COMMAND-FULL-NAME} monday.backup --data-dir data",
             description = {
-                "Begins a new cluster with a backup: makes the data directory of its first member.",
+                "Creates a new cluster's first member from a backup.",
                 "",
-                "Start the member there as ever, without the addresses of the old ones, and let others join it with empty"
-                        + " directories.",
+                "Start the member on the new data directory, without the old members' addresses. Then let"
+                        + " the others join with empty directories.",
             },
             mixinStandardHelpOptions = true,
             versionProvider = ManifestVersionProvider.class,
             exitCodeListHeading = "%nExit status:%n",
-            exitCodeList = {"0:the directory holds the member", "1:it does not: the text says why", "2:wrong arguments"
-            })
+            exitCodeList = {"0:the backup was restored", "1:the restore failed", "2:invalid arguments"})
     int restore(
             @Parameters(paramLabel = "FILE", description = BackupFileReader.DESCRIPTION) Path file,
             @Option(
@@ -323,23 +351,23 @@ public final class ClusterCommand implements Runnable {
     @Command(
             name = "recover",
             description = {
-                "Starts a new cluster from one member's data, after a majority of its cluster is permanently lost.",
+                "Starts a new cluster from one member after a majority is permanently lost.",
                 "",
-                "No member may run. Compare the survivors first: each prints its last entry here, and nothing is changed"
-                        + " before the question is answered. Copy the directory before: it may be the only one with what"
-                        + " was acknowledged.",
+                "Stop all members, and compare the survivors: this command prints a member's last entry, and"
+                        + " changes nothing until you confirm. Copy the directory first, because it may hold the only"
+                        + " copy of acknowledged writes.",
             },
             mixinStandardHelpOptions = true,
             versionProvider = ManifestVersionProvider.class,
             exitCodeListHeading = "%nExit status:%n",
             exitCodeList = {
-                "0:the member is the only one of a new cluster",
-                "1:nothing was changed, or not all that should have been: the text says why",
-                "2:wrong arguments",
+                "0:the member now forms a new cluster",
+                "1:the recovery was cancelled or did not complete",
+                "2:invalid arguments",
             })
     int recover(
             @Parameters(paramLabel = "DIR", description = "The member's data directory.") Path directory,
-            @Option(names = "--yes", description = "Does not ask; needed where nobody can answer.") boolean yes,
+            @Option(names = "--yes", description = "Skips the confirmation. Required without a terminal.") boolean yes,
             @Mixin ResumePublishingOptions options) {
         return CliSubcommandBody.run(spec, () -> {
             beginWith(directory, yes, options);

@@ -28,7 +28,7 @@ final class ClusterConnectionOptions {
             split = "\\s*,\\s*",
             splitSynopsisLabel = ",",
             required = true,
-            description = "Members of the cluster, by their Raft addresses. One that answers names the others.")
+            description = "The Raft addresses of members. One reachable member is enough.")
     private List<String> addresses = List.of();
 
     @Mixin

@@ -19,10 +19,11 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "describe",
         description = {
-            "Prints what a node has on disk, running or not: a node of Coracle, of etcd or of its raftexample.",
+            "Shows a member's log, metadata or status.",
             "",
-            "logs and metadata only read and take no lock, so that the log of a running node may seem to have a torn"
-                    + " tail. The commands of this application are decoded; those of others are printed in hex.",
+            "logs and metadata read the data directory of a Coracle, etcd or raftexample member. They"
+                    + " change nothing and take no lock, so a running member's log may seem to have a torn tail."
+                    + " This application's commands are decoded, and others are printed in hex.",
         },
         mixinStandardHelpOptions = true,
         versionProvider = ManifestVersionProvider.class,
@@ -49,21 +50,22 @@ public final class DescribeCommand implements Runnable {
 
     @Command(
             name = "logs",
+            footer = "%nExample:%n  ${COMMAND-FULL-NAME} data --from 100 --to 120",
             description = "Prints the entries: index, type, data, term.",
             mixinStandardHelpOptions = true,
             exitCodeListHeading = "%nExit status:%n",
             exitCodeList = {
                 "0:all entries were printed",
-                "1:the log is damaged or cannot be read; what stands before was printed",
-                "2:no log in that directory, or wrong arguments",
+                "1:the log is damaged or cannot be read; the preceding entries were printed",
+                "2:no log in that directory, or invalid arguments",
             })
     int logs(
             @Parameters(paramLabel = "DIR", description = "A data directory or a log.") Path directory,
-            @Option(names = "--raw", description = "Prints data in hex, as they are stored.") boolean raw,
-            @Option(names = "--json", description = "Prints a JSON object a line.") boolean json,
-            @Option(names = "--from", paramLabel = "I", defaultValue = "1", description = "The first index wanted.")
+            @Option(names = "--raw", description = "Prints the stored bytes in hex.") boolean raw,
+            @Option(names = "--json", description = "Prints one JSON object per line.") boolean json,
+            @Option(names = "--from", paramLabel = "I", defaultValue = "1", description = "The first index to print.")
                     long from,
-            @Option(names = "--to", paramLabel = "I", description = "The last index wanted.") Long to,
+            @Option(names = "--to", paramLabel = "I", description = "The last index to print.") Long to,
             @Option(names = "--group", paramLabel = "NAME", description = "A group of a host; default: its root group.")
                     String group) {
         return inspectorOf(group)
@@ -79,17 +81,17 @@ public final class DescribeCommand implements Runnable {
     @Command(
             name = "metadata",
             description =
-                    "Prints the hard state, the members, the newest snapshot and the last index; of a host, also its groups.",
+                    "Prints the hard state, the members, the newest snapshot and the last index, and a host's groups.",
             mixinStandardHelpOptions = true,
             exitCodeListHeading = "%nExit status:%n",
             exitCodeList = {
-                "0:the log is sound as far as this sees",
+                "0:no damage was found",
                 "1:the log is damaged or cannot be read",
-                "2:no log in that directory, or wrong arguments",
+                "2:no log in that directory, or invalid arguments",
             })
     int metadata(
             @Parameters(paramLabel = "DIR", description = "A data directory or a log.") Path directory,
-            @Option(names = "--raw", description = "Prints ids without addresses.") boolean raw,
+            @Option(names = "--raw", description = "Prints IDs without addresses.") boolean raw,
             @Option(names = "--json", description = "Prints a JSON object.") boolean json,
             @Option(names = "--group", paramLabel = "NAME", description = "A group of a host; default: its root group.")
                     String group) {
@@ -108,15 +110,15 @@ public final class DescribeCommand implements Runnable {
     @Command(
             name = "node",
             description = {
-                "Prints what a running node says of itself, also one of raftify.",
+                "Prints the status of a running Coracle or raftify member.",
                 "",
-                "For a cluster of Coracle, cluster status tells more.",
+                "For a Coracle cluster, cluster status shows more.",
             },
             mixinStandardHelpOptions = true,
             versionProvider = ManifestVersionProvider.class,
             preprocessor = OptionsFromEnvironment.class,
             exitCodeListHeading = "%nExit status:%n",
-            exitCodeList = {"0:it has answered", "1:it has not: the text says why", "2:wrong arguments"})
+            exitCodeList = {"0:success", "1:the request failed", "2:invalid arguments"})
     int node(
             @Parameters(paramLabel = "HOST:PORT", description = "The node's Raft address.") String address,
             @Option(names = "--json", description = "Prints the JSON object that the node has sent.") boolean json,

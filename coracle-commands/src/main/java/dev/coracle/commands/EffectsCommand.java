@@ -22,12 +22,13 @@ import picocli.CommandLine.Option;
  */
 @Command(
         name = "effects",
-        description = "Shows the pending events, messages and timers, and why they wait.",
+        footer = "%nExample:%n  ${COMMAND-FULL-NAME} --timers 10 --at 10.0.0.1:7000",
+        description = "Shows pending events, messages and timers.",
         exitCodeListHeading = "%nExit status:%n",
         exitCodeList = {
-            "0:it is done",
-            "1:a group does not answer, or refuses; or, if nothing is to be changed, a publisher or a recipient fails, or work is parked",
-            "2:wrong arguments"
+            "0:success",
+            "1:a request failed; or, when only listing, a publisher or a recipient is failing, or work is parked",
+            "2:invalid arguments"
         })
 final class EffectsCommand extends MembershipCommands.Operation {
     private static final int MAX_SEARCHES = 5;
@@ -52,7 +53,7 @@ final class EffectsCommand extends MembershipCommands.Operation {
             names = "--accept-gap",
             paramLabel = "RECIPIENT",
             description =
-                    "Continues the messages to a group that was restored from another moment, or returns those to one that is gone.")
+                    "Resumes messages to a group that was restored to another point in time, or returns those to a deleted group.")
     private @Nullable String recipient;
 
     @Option(names = "--accept-gaps", description = "On hosts: accepts the gaps between all groups, and lists them.")

@@ -25,7 +25,7 @@ final class GroupAdminCommands {
             versionProvider = ManifestVersionProvider.class,
             preprocessor = OptionsFromEnvironment.class,
             exitCodeListHeading = "%nExit status:%n",
-            exitCodeList = {"0:all is well", "1:something is wrong: the text says what", "2:wrong arguments"})
+            exitCodeList = {"0:no problem was found", "1:a problem was found", "2:invalid arguments"})
     abstract static class Operation implements Callable<Integer> {
         @Spec
         private CommandSpec spec;
@@ -65,8 +65,9 @@ final class GroupAdminCommands {
 
     @Command(
             name = "groups",
+            footer = "%nExample:%n  ${COMMAND-FULL-NAME} accounts/7 --at 10.0.0.1:7000",
             aliases = "shards",
-            description = "Prints the hosts and their 50 worst groups, or the replicas of one group.")
+            description = "Shows the 50 least healthy groups, or one group's replicas.")
     static final class Groups extends Operation {
         @Parameters(
                 paramLabel = "NAME",
@@ -90,7 +91,7 @@ final class GroupAdminCommands {
         }
     }
 
-    @Command(name = "balance", description = "Spreads the leaders of the groups evenly over the hosts.")
+    @Command(name = "balance", description = "Spreads the groups' leaders evenly over the hosts.")
     static final class Balance extends Operation {
         @Override
         int run(HostClient hosts, PrintWriter out) {
@@ -99,14 +100,12 @@ final class GroupAdminCommands {
         }
     }
 
-    @Command(
-            name = "restart",
-            description = "Starts the stopped replicas of a host again, each with a new state machine.")
+    @Command(name = "restart", description = "Restarts a host's stopped replicas.")
     static final class Restart extends MembershipCommands.Operation {
         @Parameters(
                 paramLabel = "ID",
                 converter = MemberIdConverter.class,
-                description = "The host's id, as status prints it.")
+                description = "The host's ID, as shown by cluster status.")
         private long id;
 
         @Mixin

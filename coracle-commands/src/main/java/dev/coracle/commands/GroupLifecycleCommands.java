@@ -17,13 +17,13 @@ import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code cluster} that create, delete, repair and restore the groups of running hosts. */
 final class GroupLifecycleCommands {
-    static final String YES = "Does not ask; needed where nobody can answer.";
+    static final String YES = "Skips the confirmation. Required without a terminal.";
 
     private static final int MAX_NAMES = 10;
 
     private GroupLifecycleCommands() {}
 
-    @Command(name = "create", description = "Creates a group, unless it exists, and waits until it takes commands.")
+    @Command(name = "create", description = "Creates a group if it does not exist, and waits until it is ready.")
     static final class Create extends GroupAdminCommands.Operation {
         @Parameters(paramLabel = "NAME", description = "The group's name.")
         private String group = "";
@@ -45,7 +45,7 @@ final class GroupLifecycleCommands {
 
     @Command(
             name = "delete",
-            description = "Deletes a group or a set of shards with all its data. No host may declare it.")
+            description = "Deletes a group or set of shards that no host declares, with all its data.")
     static final class Delete extends GroupAdminCommands.Operation {
         @Parameters(paramLabel = "NAME", description = "A group, or a set of shards.")
         private String group = "";
@@ -70,7 +70,7 @@ final class GroupLifecycleCommands {
         }
     }
 
-    @Command(name = "repair", description = "Replaces a stopped replica by a fresh copy from the others.")
+    @Command(name = "repair", description = "Replaces a stopped replica with a fresh copy.")
     static final class Repair extends GroupAdminCommands.Operation {
         @Parameters(paramLabel = "NAME", description = "A group, or a shard such as carts/7.")
         private String group = "";
@@ -92,9 +92,7 @@ final class GroupLifecycleCommands {
         }
     }
 
-    @Command(
-            name = "restore-groups",
-            description = "Restores groups from a backup into running hosts: all of them, or none.")
+    @Command(name = "restore-groups", description = "Atomically restores groups from a backup into running hosts.")
     static final class Restore extends GroupAdminCommands.Operation {
         @Parameters(paramLabel = "FILE", description = BackupFileReader.DESCRIPTION)
         private Path file = Path.of("");
@@ -107,19 +105,19 @@ final class GroupLifecycleCommands {
                 description = "Only this group, shard or set of shards.")
         private List<String> groups = List.of();
 
-        @Option(names = "--as", paramLabel = "NAME", description = "The name that the only group gets.")
+        @Option(names = "--as", paramLabel = "NAME", description = "Restores a single group under this name.")
         private @Nullable String name;
 
         @Option(
                 names = "--type",
                 paramLabel = "TYPE",
-                description = "With --as, for the backup of one group or of single members: the type that it gets.")
+                description = "With --as, for the backup of one group or of single members: the group type.")
         private @Nullable String type;
 
-        @Option(names = "--replace", description = "Replaces groups that exist, and loses their present state.")
+        @Option(names = "--replace", description = "Replaces existing groups. Their current state is lost.")
         private boolean replace;
 
-        @Option(names = "--yes", description = "With --replace: does not wait at a terminal after its warning.")
+        @Option(names = "--yes", description = "With --replace: skips the ten-second delay.")
         private boolean yes;
 
         @Mixin

@@ -63,9 +63,10 @@ final class MembershipCommands {
 
     @Command(
             name = "status",
-            description = "Prints how each member is, and what is wrong.",
+            footer = "%nExample:%n  ${COMMAND-FULL-NAME} --at 10.0.0.1:7000",
+            description = "Shows each member's status and warnings.",
             exitCodeListHeading = "%nExit status:%n",
-            exitCodeList = {"0:all is well", "1:something is wrong: the text says what", "2:wrong arguments"})
+            exitCodeList = {"0:no problem was found", "1:a problem was found", "2:invalid arguments"})
     static final class Status extends Operation {
         @Option(names = "--json", description = "Prints a JSON object.")
         private boolean json;
@@ -166,17 +167,17 @@ final class MembershipCommands {
         return json.toString();
     }
 
-    @Command(name = "watch", description = "Prints the status again and again, until the command is ended.")
+    @Command(name = "watch", description = "Shows the status periodically.")
     static final class Watch extends Operation {
         @Option(
                 names = "--every",
                 paramLabel = "DURATION",
                 defaultValue = "2s",
                 converter = DurationConverter.class,
-                description = "How long the pauses are (default: ${DEFAULT-VALUE}).")
+                description = "The refresh interval (default: ${DEFAULT-VALUE}).")
         private Duration interval = Duration.ZERO;
 
-        @Option(names = "--times", paramLabel = "N", description = "Ends after so many times.")
+        @Option(names = "--times", paramLabel = "N", description = "Exits after this many refreshes.")
         private int times = Integer.MAX_VALUE;
 
         @Override
@@ -209,7 +210,7 @@ final class MembershipCommands {
         }
     }
 
-    @Command(name = "members", description = "Lists the members: id, address, role.")
+    @Command(name = "members", description = "Lists the members' IDs, addresses and roles.")
     static final class Members extends Operation {
         @Option(names = "--json", description = "Prints a JSON array.")
         private boolean json;
@@ -255,7 +256,7 @@ final class MembershipCommands {
         @Parameters(
                 paramLabel = "ID",
                 converter = MemberIdConverter.class,
-                description = "The member's id, as status prints it.")
+                description = "The member's ID, as shown by cluster status.")
         long id;
 
         private final Function<ClusterClient, Function<Long, CompletableFuture<@Nullable Void>>> change;
@@ -287,14 +288,14 @@ final class MembershipCommands {
         }
     }
 
-    @Command(name = "promote", description = "Makes a learner a voter, if it keeps up with the log.")
+    @Command(name = "promote", description = "Promotes a learner that has caught up to a voter.")
     static final class Promote extends Change {
         Promote() {
             super(client -> id -> client.change(MemberChanges.none().promote(id)));
         }
     }
 
-    @Command(name = "demote", description = "Makes a voter a learner, which gets the log and does not vote.")
+    @Command(name = "demote", description = "Demotes a voter to a learner.")
     static final class Demote extends Change {
         Demote() {
             super(client -> id -> client.change(MemberChanges.none().demote(id)));
@@ -308,26 +309,25 @@ final class MembershipCommands {
 
     @Command(
             name = "remove",
+            footer = "%nExample:%n  ${COMMAND-FULL-NAME} 3 --at 10.0.0.1:7000",
             description = {
                 "Permanently removes a member. A running member stops.",
                 "",
-                "Refused unless a majority of the other voters keeps up with the log.",
+                "Refused unless a majority of the other voters is up to date.",
             })
     static final class Remove extends Change {
         @Option(
                 names = "--lost",
-                description = "On hosts: its files are gone, so do not wait for groups that still count on it.")
+                description = "On hosts: declares the host's data lost, so that the removal waits for no group.")
         private boolean lost;
 
         @Option(
                 names = "--dry-run",
                 description =
-                        "With --lost: only names the groups that would stop, and ends with status 1 if there are any.")
+                        "With --lost: only lists the groups that would stop, and exits with status 1 if there are any.")
         private boolean dryRun;
 
-        @Option(
-                names = "--yes",
-                description = "With --lost: does not wait at a terminal after it has named those groups.")
+        @Option(names = "--yes", description = "With --lost: skips the ten-second delay.")
         private boolean yes;
 
         Remove() {
@@ -372,14 +372,17 @@ final class MembershipCommands {
         }
     }
 
-    @Command(name = "transfer", description = "Hands leadership to a voter.")
+    @Command(
+            name = "transfer",
+            footer = "%nExample:%n  ${COMMAND-FULL-NAME} 2 --at 10.0.0.1:7000",
+            description = "Transfers the leadership to a voter.")
     static final class Transfer extends Change {
         @Mixin
         private GroupFilterOption groups;
 
         @Option(
                 names = "--all-groups",
-                description = "On hosts: every group. Without an option, only the list of groups moves.")
+                description = "On hosts: every group. By default, only the root group's leadership moves.")
         private boolean allGroups;
 
         Transfer() {
@@ -401,12 +404,12 @@ final class MembershipCommands {
         }
     }
 
-    @Command(name = "snapshot", description = "Lets a member take a snapshot of its state, and drop what is older.")
+    @Command(name = "snapshot", description = "Makes a member take a snapshot and compact its log.")
     static final class Snapshot extends Operation {
         @Parameters(
                 paramLabel = "ID",
                 converter = MemberIdConverter.class,
-                description = "The member's id, as status prints it.")
+                description = "The member's ID, as shown by cluster status.")
         private long id;
 
         @Mixin
@@ -428,9 +431,7 @@ final class MembershipCommands {
         }
     }
 
-    @Command(
-            name = "add",
-            description = "Prints how another member is added: it adds itself when it is started with these addresses.")
+    @Command(name = "add", description = "Prints instructions for adding a member.")
     static final class Add extends Operation {
         @Override
         int run(ClusterClient client, PrintWriter out) {
@@ -442,15 +443,15 @@ final class MembershipCommands {
     @Command(
             name = "replace",
             description = {
-                "Prints how a new member takes the place of one that is lost, in one change.",
+                "Prints instructions for replacing a failed member.",
                 "",
-                "Refused for a member that answers.",
+                "Refused if the member still responds.",
             })
     static final class Replace extends Operation {
         @Parameters(
                 paramLabel = "ID",
                 converter = MemberIdConverter.class,
-                description = "The id of the lost member, as status prints it.")
+                description = "The failed member's ID, as shown by cluster status.")
         private long id;
 
         @Override

@@ -21,13 +21,13 @@ public final class RaftClientOptions {
             split = "\\s*,\\s*",
             splitSynopsisLabel = ",",
             required = true,
-            description = "Members of the cluster, by their Raft addresses. One that answers names the others.")
+            description = "The Raft addresses of members. One reachable member is enough.")
     private List<String> addresses = List.of();
 
     @Option(
             names = "--cluster-name",
             paramLabel = "NAME",
-            description = "Talks only to a running cluster of this name (default: the first that answers).")
+            description = "The expected cluster name. A cluster with another name is refused.")
     private @Nullable String clusterName;
 
     @Mixin

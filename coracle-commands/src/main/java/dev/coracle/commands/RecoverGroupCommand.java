@@ -22,13 +22,14 @@ import picocli.CommandLine.Parameters;
  */
 @Command(
         name = "recover-group",
-        description =
-                "Makes groups that have lost their majority anew from their best surviving replicas. It first says what may be lost.")
+        description = "Rebuilds groups that have lost their majority, after showing what may be lost.")
 final class RecoverGroupCommand extends GroupAdminCommands.Operation {
     @Parameters(paramLabel = "NAME", arity = "0..1", description = "A group, or a shard such as carts/7.")
     private @Nullable String name;
 
-    @Option(names = "--all", description = "In place of a name: all groups that have lost their majority.")
+    @Option(
+            names = "--all",
+            description = "Recovers all groups that have lost their majority, each from its best replica.")
     private boolean all;
 
     @Option(

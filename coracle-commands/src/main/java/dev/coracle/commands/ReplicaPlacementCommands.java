@@ -14,7 +14,7 @@ final class ReplicaPlacementCommands {
 
     @Command(
             name = "placement",
-            description = "Prints the hosts with their zones and shares, and the moves that are under way or planned.")
+            description = "Shows each host's zone and share of the replicas, and the running and planned moves.")
     static final class Show extends GroupAdminCommands.Operation {
         @Option(names = "--json", description = "Prints a JSON object, which also has the hosts of each group.")
         private boolean json;
@@ -31,7 +31,7 @@ final class ReplicaPlacementCommands {
         }
     }
 
-    @Command(name = "move", description = "Begins to move a replica of a group to another host.")
+    @Command(name = "move", description = "Starts moving a replica to another host.")
     static final class Move extends GroupAdminCommands.Operation {
         @Parameters(paramLabel = "NAME", description = "A group, or a shard such as carts/7.")
         private String group = "";
@@ -41,7 +41,7 @@ final class ReplicaPlacementCommands {
                 paramLabel = "ID",
                 required = true,
                 converter = MemberIdConverter.class,
-                description = "The host that gives it up.")
+                description = "The source host.")
         private long from;
 
         @Option(
@@ -49,7 +49,7 @@ final class ReplicaPlacementCommands {
                 paramLabel = "ID",
                 required = true,
                 converter = MemberIdConverter.class,
-                description = "The host that gets it.")
+                description = "The target host.")
         private long to;
 
         @Override
@@ -60,7 +60,7 @@ final class ReplicaPlacementCommands {
         }
     }
 
-    @Command(name = "cancel-move", description = "Undoes the move of a group that is under way.")
+    @Command(name = "cancel-move", description = "Cancels a group's move in progress.")
     static final class Cancel extends GroupAdminCommands.Operation {
         @Parameters(paramLabel = "NAME", description = "A group, or a shard such as carts/7.")
         private String group = "";
@@ -75,13 +75,13 @@ final class ReplicaPlacementCommands {
 
     @Command(
             name = "drain",
-            description =
-                    "Makes a host a learner, and waits until its replicas have moved to the others. `promote` undoes it.")
+            footer = "%nExample:%n  ${COMMAND-FULL-NAME} 4 --at 10.0.0.1:7000",
+            description = "Demotes a host and waits until its replicas have moved away. Undo it with promote.")
     static final class Drain extends GroupAdminCommands.Operation {
         @Parameters(
                 paramLabel = "ID",
                 converter = MemberIdConverter.class,
-                description = "The host's id, as status prints it.")
+                description = "The host's ID, as shown by cluster status.")
         private long id;
 
         @Override
@@ -116,8 +116,7 @@ final class ReplicaPlacementCommands {
 
     @Command(
             name = "pause-moves",
-            description =
-                    "Keeps the hosts from beginning moves by themselves, except for missing copies. Those under way go on.")
+            description = "Pauses new automatic moves, except those that replace missing replicas.")
     static final class Pause extends GroupAdminCommands.Operation {
         @Override
         int run(HostClient hosts, PrintWriter out) {
@@ -127,7 +126,7 @@ final class ReplicaPlacementCommands {
         }
     }
 
-    @Command(name = "resume-moves", description = "Lets the hosts move replicas by themselves again.")
+    @Command(name = "resume-moves", description = "Resumes automatic moves.")
     static final class Resume extends GroupAdminCommands.Operation {
         @Override
         int run(HostClient hosts, PrintWriter out) {

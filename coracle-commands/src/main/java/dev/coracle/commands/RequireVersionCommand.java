@@ -11,14 +11,19 @@ import picocli.CommandLine.Option;
  */
 @Command(
         name = "require",
-        description = "Ends an upgrade: the new rules begin, and older versions cannot start in this cluster any more.",
+        footer = "%nExample:%n  ${COMMAND-FULL-NAME} --application-version 2 --at 10.0.0.1:7000",
+        description = "Finalizes an upgrade. Older versions can then no longer start.",
         exitCodeListHeading = "%nExit status:%n",
-        exitCodeList = {"0:the cluster requires it", "1:a member is older, or does not answer", "2:wrong arguments"})
+        exitCodeList = {
+            "0:the cluster requires the version",
+            "1:a member is older, or does not respond",
+            "2:invalid arguments"
+        })
 final class RequireVersionCommand extends MembershipCommands.Operation {
-    @Option(names = "--level", paramLabel = "N", description = "The level of Coracle.")
+    @Option(names = "--level", paramLabel = "N", description = "The Coracle format level to require.")
     private int level;
 
-    @Option(names = "--application-version", paramLabel = "N", description = "The version of the application.")
+    @Option(names = "--application-version", paramLabel = "N", description = "The application version to require.")
     private int application;
 
     @Override

@@ -15,9 +15,8 @@ final class ResumePublishingOptions {
 
     @Option(
             names = "--small-revisions",
-            description =
-                    "Keeps a store's revisions below 10^14, for clients in Lua. Tokens fall if the store has ever run after a"
-                            + " restore or recovery without this option.")
+            description = "Keeps a store's revisions below 10^14, for clients in Lua. Fencing tokens decrease if the"
+                    + " store has ever run after a restore or recovery without this option.")
     private boolean small;
 
     boolean publishes() {

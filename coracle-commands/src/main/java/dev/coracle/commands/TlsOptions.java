@@ -14,13 +14,10 @@ final class TlsOptions {
     @Option(
             names = "--cacert",
             paramLabel = "FILE",
-            description = "For members with TLS: the certificates that signed theirs.")
+            description = "For TLS: the CA certificates that signed the members' certificates.")
     private @Nullable Path authorities;
 
-    @Option(
-            names = "--cert",
-            paramLabel = "FILE",
-            description = "For members that ask for a certificate: the one of this client: PEM, PKCS #12 or JKS.")
+    @Option(names = "--cert", paramLabel = "FILE", description = "The client certificate (PEM, PKCS #12 or JKS).")
     private @Nullable Path certificate;
 
     @Option(
@@ -32,7 +29,8 @@ final class TlsOptions {
     @Option(
             names = "--key-password-file",
             paramLabel = "FILE",
-            description = "Holds the password of the key or key store (default: the value of CORACLE_KEY_PASSWORD).")
+            description =
+                    "A file with the password of the key or key store (default: the value of CORACLE_KEY_PASSWORD).")
     private @Nullable Path passwordFile;
 
     /**

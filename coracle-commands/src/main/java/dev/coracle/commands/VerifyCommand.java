@@ -13,9 +13,9 @@ import picocli.CommandLine.Option;
 /** The {@code cluster verify} command, which compares digests of the members' states at the same log index. */
 @Command(
         name = "verify",
-        description = "Compares the members' states at one index, and names those that differ. Stops nobody.",
+        description = "Checks that the members' states are equal, without stopping them.",
         exitCodeListHeading = "%nExit status:%n",
-        exitCodeList = {"0:all members agree", "1:a member differs or cannot be compared", "2:wrong arguments"})
+        exitCodeList = {"0:all members agree", "1:a member differs or cannot be compared", "2:invalid arguments"})
 final class VerifyCommand extends MembershipCommands.Operation {
     @Option(
             names = "--timeout",

@@ -27,7 +27,7 @@ import picocli.CommandLine.Spec;
 /** The picocli command {@code wal}, which dumps and verifies a write-ahead log and helps to deal with a damaged one. */
 @Command(
         name = "wal",
-        description = "Looks at the write-ahead logs of nodes of this project, of etcd and of its raftexample.",
+        description = "Checks and repairs a write-ahead log of Coracle or etcd.",
         mixinStandardHelpOptions = true,
         versionProvider = ManifestVersionProvider.class,
         synopsisSubcommandLabel = "COMMAND")
@@ -58,7 +58,7 @@ public final class WalCommand implements Runnable {
             exitCodeList = {
                 "0:etcd finds no error",
                 "1:etcd finds an error, which is printed",
-                "2:no log, or wrong arguments"
+                "2:no log, or invalid arguments"
             })
     int dump(
             @Parameters(paramLabel = "DIR", description = "A data directory or a log.") Path directory,
@@ -88,23 +88,24 @@ public final class WalCommand implements Runnable {
 
     @Command(
             name = "verify",
+            footer = "%nExample:%n  ${COMMAND-FULL-NAME} data",
             description = {
-                "Tells whether a node would start with a log: by the rules of opening, which are stricter than etcd's."
-                        + " Only reads, takes no lock; the node may be running. Of a host, it names the damaged groups.",
+                "Checks whether a member would start with this log, and lists a host's damaged groups. The"
+                        + " member may be running.",
             },
             mixinStandardHelpOptions = true,
             exitCodeListHeading = "%nExit status:%n",
             exitCodeList = {
-                "0:sound, at most with a torn tail, which nobody was promised",
+                "0:intact, except possibly for a torn tail that was never acknowledged",
                 "1:damaged (the log, or a snapshot), or unreadable",
-                "2:no log in that directory, or wrong arguments",
+                "2:no log in that directory, or invalid arguments",
             })
     int verify(
             @Parameters(paramLabel = "DIR", description = "A data directory or a log.") Path directory,
             @Parameters(
                             paramLabel = "SNAPDIR",
                             arity = "0..1",
-                            description = "Its snapshots; default: where they usually are.")
+                            description = "The snapshot directory; default: its usual location.")
                     Path snapshots) {
         WalVerify.Report report = check(directory, snapshots);
         report.lines().forEach(out()::println);
@@ -114,24 +115,24 @@ public final class WalCommand implements Runnable {
     @Command(
             name = "repair",
             description = {
-                "Says what to do about a damaged log, and does it with --wipe.",
+                "Explains the remedies for a damaged log, or wipes the member.",
                 "",
-                "Nothing can make up for entries that are lost: files are restored from a backup, or the node gives up"
-                        + " what it has and joins its cluster again as a new member.",
+                "Lost entries cannot be repaired. Either restore the files from a backup, or use --wipe and"
+                        + " let the member join again as a new member.",
             },
             mixinStandardHelpOptions = true,
             exitCodeListHeading = "%nExit status:%n",
             exitCodeList = {
                 "0:there is nothing to repair, or everything was moved aside",
-                "1:damaged; nothing was changed, or not all that should have been",
-                "2:no log in that directory, or wrong arguments",
+                "1:damaged; nothing was changed, or some files were not moved",
+                "2:no log in that directory, or invalid arguments",
             })
     int repair(
             @Parameters(paramLabel = "DIR", description = "A data directory or a log.") Path directory,
             @Option(names = "--wipe", description = "Moves everything to DIR.wiped-N; nothing is deleted.")
                     boolean wipe,
-            @Option(names = "--yes", description = "Does not ask; needed where nobody can answer.") boolean yes,
-            @Option(names = "--force", description = "Also if the log is sound, or cannot be read.") boolean force) {
+            @Option(names = "--yes", description = "Skips the confirmation. Required without a terminal.") boolean yes,
+            @Option(names = "--force", description = "Wipes even an intact or unreadable log.") boolean force) {
         return CliSubcommandBody.run(spec, () -> repairOrExplain(directory, wipe, yes, force));
     }
 

@@ -26,11 +26,11 @@ import picocli.CommandLine.Spec;
             EntityBenchmarkCommand.class
         },
         description = {
-            "Measures Coracle and other implementations of Raft under the same load on this machine.",
+            "Benchmarks Coracle and other Raft implementations under the same load.",
             "",
-            "Each contestant is three durable nodes and their callers in a process that has nothing else to do; it"
-                    + " acknowledges nothing before a majority has it on disk. The contestants take turns, and the table has"
-                    + " the medians of the turns.",
+            "Each system runs three durable nodes and their callers in a dedicated process, and"
+                    + " acknowledges a write once a majority has it on disk. The systems run alternately, and the"
+                    + " table shows the medians.",
         })
 final class BenchmarkCommand implements Callable<Integer> {
     @Spec

@@ -16,8 +16,7 @@ import picocli.CommandLine.Spec;
 final class BenchmarkOptions {
     /** The help for {@code --dir}. */
     static final String DIRECTORY =
-            "The folder in which those of the race are made and deleted, on the file system to be"
-                    + " measured; by default where the system keeps temporary files.";
+            "A directory on the file system to measure; default: the system's temporary directory.";
 
     private static final int MOST_ROUNDS = 100;
     private static final int MOST_SECONDS = 3_600;
@@ -38,16 +37,16 @@ final class BenchmarkOptions {
             names = "--rounds",
             paramLabel = "NUMBER",
             defaultValue = "5",
-            description = "How often each contestant is started, warmed up and measured, 1 to " + MOST_ROUNDS
+            description = "How often each system is started, warmed up and measured, 1 to " + MOST_ROUNDS
                     + "; default ${DEFAULT-VALUE}.")
     private int rounds;
 
     @Option(
             names = "--turns",
             paramLabel = "NUMBER",
-            description = "The contestants of a round live side by side, each stopped while another runs, and"
-                    + " everything is measured so many times in a round, 1 to " + MOST_ROUNDS
-                    + ". By default a contestant is measured once and ends before the next starts.")
+            description =
+                    "Keeps all systems started, suspends the idle ones, and measures each this many times per round, 1 to "
+                            + MOST_ROUNDS + ". By default a system is measured once and exits before the next starts.")
     private @Nullable Integer turns;
 
     @Option(
@@ -56,8 +55,8 @@ final class BenchmarkOptions {
             split = "\\s*,\\s*",
             splitSynopsisLabel = ",",
             defaultValue = "1,64,256,1024",
-            description = "How many requests are under way, 1 to " + LoadProfile.MOST_IN_FLIGHT
-                    + "; each of several is measured for itself; default ${DEFAULT-VALUE}, and none with --rate.")
+            description = "How many requests are in flight, 1 to " + LoadProfile.MOST_IN_FLIGHT
+                    + "; each value is measured separately; default ${DEFAULT-VALUE}, and none with --rate.")
     private List<Integer> inFlight;
 
     @Option(
@@ -65,8 +64,8 @@ final class BenchmarkOptions {
             paramLabel = "NUMBER",
             split = "\\s*,\\s*",
             splitSynopsisLabel = ",",
-            description = "So many requests a second arrive at random, 1 to " + MOST_RATE
-                    + ", and a latency counts from when the request was due; each of several is measured for itself.")
+            description = "Requests per second, with random arrivals, 1 to " + MOST_RATE
+                    + ", and a latency counts from when the request was due; each value is measured separately.")
     private List<Integer> rates = new ArrayList<>();
 
     @Option(
@@ -75,8 +74,8 @@ final class BenchmarkOptions {
             split = "\\s*,\\s*",
             splitSynopsisLabel = ",",
             description =
-                    "Where the callers are: leader, follower, all (members, in turn) or client; each of several is measured for itself;"
-                            + " default leader, and client too if aeron takes part; with --failover client.")
+                    "Where the callers are: leader, follower, all (members, in turn) or client; each value is"
+                            + " measured separately; default leader, and client too if aeron takes part; with --failover client.")
     private @Nullable List<ClientLocation> callers;
 
     @Option(
@@ -85,8 +84,8 @@ final class BenchmarkOptions {
             split = "\\s*,\\s*",
             splitSynopsisLabel = ",",
             defaultValue = "write",
-            description = "What the callers ask for: write or, of coracle, a linearizable read; each of several is"
-                    + " measured for itself; default ${DEFAULT-VALUE}.")
+            description = "The request type: write or, for coracle, a linearizable read; each value is measured"
+                    + " separately; default ${DEFAULT-VALUE}.")
     private List<BenchmarkRequestType> requests;
 
     @Option(
@@ -107,8 +106,7 @@ final class BenchmarkOptions {
             names = "--warm",
             paramLabel = "NUMBER",
             defaultValue = "100000",
-            description = "The requests that each contestant gets before it is measured, at least, 0 to " + MOST_WARM
-                    + "; default ${DEFAULT-VALUE}.")
+            description = "The minimum number of warm-up requests, 0 to " + MOST_WARM + "; default ${DEFAULT-VALUE}.")
     private int warm;
 
     @Option(
@@ -117,15 +115,15 @@ final class BenchmarkOptions {
             split = "\\s*,\\s*",
             splitSynopsisLabel = ",",
             defaultValue = "15",
-            description = "How long each contestant gets requests before it is measured, at least, 0 to " + MOST_SECONDS
-                    + "; its places of callers and kinds of requests share that time. With several, the same processes"
+            description = "The minimum warm-up time, 0 to " + MOST_SECONDS
+                    + "; shared by all caller locations and request types. With several values, the same processes"
                     + " are measured after each; default ${DEFAULT-VALUE}.")
     private List<Integer> warmSeconds;
 
     @Option(
             names = "--processes",
-            description = "Each node runs in a process of its own, and so does a client. Their compilers take longer"
-                    + " together: give them more --warm-seconds.")
+            description = "Each node runs in a process of its own, and so does a client. JIT compilation then takes"
+                    + " longer, so use more --warm-seconds.")
     private boolean processes;
 
     @Option(
@@ -139,9 +137,8 @@ final class BenchmarkOptions {
             paramLabel = "NAME",
             split = "\\s*,\\s*",
             splitSynopsisLabel = ",",
-            description =
-                    "Who takes part, in this order; default all: coracle, jraft, aeron, microraft, microraft-file,"
-                            + " ratis, and the yardsticks pipeline and disk.")
+            description = "The systems to measure, in this order; default all: coracle, jraft, aeron, microraft,"
+                    + " microraft-file, ratis, and the baselines pipeline and disk.")
     private @Nullable List<SystemUnderTest> only;
 
     @Option(

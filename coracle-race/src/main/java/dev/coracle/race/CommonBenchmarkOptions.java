@@ -20,7 +20,7 @@ public final class CommonBenchmarkOptions {
             names = "--seconds",
             paramLabel = "SECONDS",
             defaultValue = "3",
-            description = "How long a turn takes; default ${DEFAULT-VALUE}.")
+            description = "How long one measurement takes; default ${DEFAULT-VALUE}.")
     private int seconds;
 
     @Option(

@@ -72,12 +72,12 @@ public final class EntitiesCommand {
 
     @Command(
             exitCodeListHeading = "%nExit status:%n",
-            exitCodeList = {"0:it is done", "1:it is not: the text says why", "2:wrong arguments"})
+            exitCodeList = {"0:success", "1:the command failed", "2:invalid arguments"})
     abstract static class Operation implements Callable<Integer> {
         @Spec
         private CommandSpec spec;
 
-        @Parameters(index = "0", paramLabel = "TYPE", description = "The name of the entities' type, such as accounts.")
+        @Parameters(index = "0", paramLabel = "TYPE", description = "The name of the entity type, such as accounts.")
         private String type = "";
 
         @Option(
@@ -163,10 +163,10 @@ public final class EntitiesCommand {
             description = "Lists the timers and messages that have failed or are paused, with their ids and reasons.",
             preprocessor = OptionsFromEnvironment.class)
     static final class Parked extends Report {
-        @Option(names = "--after", paramLabel = "ID", description = "Continues a list after this id.")
+        @Option(names = "--after", paramLabel = "ID", description = "Continues a list after this ID.")
         private String after = "";
 
-        @Option(names = "--limit", paramLabel = "N", description = "Lists so many at most (default: 100).")
+        @Option(names = "--limit", paramLabel = "N", description = "The maximum number of items (default: 100).")
         private int limit = 100;
 
         @Override
@@ -176,7 +176,7 @@ public final class EntitiesCommand {
     }
 
     abstract static class Change extends Operation {
-        @Parameters(index = "1", paramLabel = "ID", description = "The parked work, as it is listed.")
+        @Parameters(index = "1", paramLabel = "ID", description = "The ID that entities parked shows.")
         String id = "";
 
         int report(boolean wasParked, PrintWriter out, String done) {
@@ -202,7 +202,8 @@ public final class EntitiesCommand {
 
     @Command(
             name = "discard",
-            description = "Permanently discards parked work. The sender of a message gets its refund, if it has one.",
+            description =
+                    "Permanently discards parked work. The sender of a message runs its compensating command, if it has one.",
             preprocessor = OptionsFromEnvironment.class)
     static final class Discard extends Change {
         @Override

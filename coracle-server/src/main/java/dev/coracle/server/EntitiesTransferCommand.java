@@ -39,7 +39,7 @@ import picocli.CommandLine.Spec;
  */
 @Command(
         exitCodeListHeading = "%nExit status:%n",
-        exitCodeList = {"0:success", "1:failure, whose reason is printed", "2:wrong arguments"})
+        exitCodeList = {"0:success", "1:the command failed", "2:invalid arguments"})
 abstract class EntitiesTransferCommand implements Callable<Integer> {
     private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final Path STANDARD_STREAM = Path.of("-");
@@ -93,6 +93,7 @@ abstract class EntitiesTransferCommand implements Callable<Integer> {
 
     @Command(
             name = "export",
+            footer = "%nExample:%n  ${COMMAND-FULL-NAME} accounts accounts.jsonl --at 10.0.0.1:7000",
             description = "Writes all data of an entity type as JSON Lines.",
             preprocessor = OptionsFromEnvironment.class)
     static final class Export extends EntitiesTransferCommand {

@@ -29,7 +29,7 @@ import picocli.CommandLine.Spec;
 /** The {@code locks} command, which gives operators access to a store's {@link LockDirectory}. */
 @Command(
         name = "locks",
-        header = "Shows who holds and who waits for a store's locks, and frees one.",
+        header = "Lists the holders and waiters of a store's locks, or frees a lock.",
         description = {
             "",
             "It lists locks, elections, read-write locks, semaphores and ShedLock's locks.",
@@ -37,13 +37,14 @@ import picocli.CommandLine.Spec;
             "  coracle locks --at HOST:PORT",
             "  coracle locks billing --free 17 --at HOST:PORT",
             "",
-            "The next waiter gets a freed lock at once, and the old holder notices within half its lease's TTL. Meanwhile only"
-                    + " the token protects the resource. If members check roles, --free and --revoke need coracle:administrator.",
+            "The next waiter gets a freed lock immediately, and the old holder notices within half its"
+                    + " lease's TTL. Meanwhile only the fencing token protects the resource. If members check"
+                    + " roles, --free and --revoke need coracle:administrator.",
             ""
         },
         preprocessor = OptionsFromEnvironment.class,
         exitCodeListHeading = "%nExit status:%n",
-        exitCodeList = {"0:it is done", "1:it is not: the text says why", "2:wrong arguments"})
+        exitCodeList = {"0:success", "1:the command failed", "2:invalid arguments"})
 public final class LocksCommand implements Callable<Integer> {
     private static final int LOCKS_PER_PAGE = 1000;
 
@@ -53,10 +54,10 @@ public final class LocksCommand implements Callable<Integer> {
     @Parameters(paramLabel = "NAME", arity = "0..1", description = "One lock (default: all).")
     private @Nullable String name;
 
-    @Option(names = "--prefix", paramLabel = "TEXT", description = "Lists only the locks whose names begin so.")
+    @Option(names = "--prefix", paramLabel = "TEXT", description = "Lists only the locks whose names have this prefix.")
     private String prefix = "";
 
-    @Option(names = "--limit", paramLabel = "N", description = "Lists so many locks at most (default: 1000).")
+    @Option(names = "--limit", paramLabel = "N", description = "The maximum number of locks (default: 1000).")
     private int limit = 1000;
 
     @Option(names = "--json", description = "Prints the list as a JSON object.")
@@ -65,13 +66,13 @@ public final class LocksCommand implements Callable<Integer> {
     @Option(
             names = "--free",
             paramLabel = "TOKEN",
-            description = "Takes the lock NAME from the holder with this token.")
+            description = "Releases the hold on NAME that has this fencing token.")
     private @Nullable Long token;
 
     @Option(
             names = "--revoke",
             paramLabel = "LEASE",
-            description = "Ends a lease, in hexadecimal as it is listed, with all its locks and keys.")
+            description = "Revokes the lease with this hexadecimal ID, with all its locks and keys.")
     private @Nullable String lease;
 
     @Option(

@@ -34,7 +34,7 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "memstore",
         preprocessor = SettingsFile.class,
-        header = "Runs one member of a replicated map from numbers to texts, with a web API.",
+        header = "Runs a member of an example map with a web API.",
         description = {"", MemberProcess.STARTS, "", MemberProcess.SOURCES, ""},
         exitCodeListHeading = "%nExit status:%n",
         exitCodeList = {MemberProcess.ENDED, MemberProcess.FAILED, MemberProcess.WRONG_ARGUMENTS})

@@ -37,7 +37,7 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "store",
         preprocessor = SettingsFile.class,
-        header = "Runs one member of a store of locks, elections and keys, with etcd's API.",
+        header = "Runs a member of a lock and key-value store with etcd's API.",
         description = {
             "",
             "Java processes connect to --raft-addr, and etcd's clients to --listen-client-urls. The web API has the metrics,"

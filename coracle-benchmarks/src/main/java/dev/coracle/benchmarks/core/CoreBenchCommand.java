@@ -28,10 +28,10 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "core",
         description = {
-            "Measures the consensus core alone, in memory and on one thread: time and allocation.",
+            "Benchmarks the consensus core, in memory and on one thread.",
             "",
-            "Each line is measured by JMH in JVMs of its own. The first time is what passed; the second is how long the"
-                    + " benchmark's thread had a processor, which other load on the machine does not change much.",
+            "JMH runs each benchmark in separate JVMs. The results are elapsed time, CPU time and"
+                    + " allocation. CPU time depends little on other load.",
         },
         mixinStandardHelpOptions = true)
 public final class CoreBenchCommand implements Callable<Integer> {
@@ -57,7 +57,7 @@ public final class CoreBenchCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    @Option(names = "--quick", description = "Measures a few seconds for each line, for a first impression.")
+    @Option(names = "--quick", description = "Runs each benchmark for only a few seconds.")
     private boolean quick;
 
     @Option(

@@ -37,24 +37,24 @@ import picocli.CommandLine.Spec;
  */
 @Command(
         name = "torture",
-        header = "Hurts real processes in every way that this machine allows, and checks what their clients saw.",
+        header = "Injects faults into real processes, and checks the results.",
         description = {
             "",
-            "Starts members of the memstore, kills them, makes them stand still, cuts their links and their power, fills"
-                    + " their disks and fails their syncs, while clients write and read through all of them. Then everybody"
-                    + " must come back, agree, and have every acknowledged write, and the clients' histories must be"
-                    + " linearizable. Backups that are taken meanwhile must restore all that was acknowledged before them.",
+            "Starts memstore members, kills and pauses them, cuts their links and their power, fills"
+                    + " their disks and fails their syncs, while clients write and read. Afterwards, all members"
+                    + " must recover, agree and have every acknowledged write, and the clients' histories must be"
+                    + " linearizable. Each backup must restore all writes that were acknowledged before it.",
             "",
-            "The seed decides what is done when and to whom; what comes of it does not repeat itself. Faults that need"
-                    + " root, or a program that is not here, are named and left out.",
+            "The seed determines the schedule of faults, but not their outcome. Faults that need root or"
+                    + " a missing program are listed and skipped.",
             ""
         },
         exitCodeListHeading = "%nExit status:%n",
         exitCodeList = {
-            "0:every check held",
-            "1:one did not, or the members could not be started",
-            "2:wrong arguments",
-            "3:a fault or a disk that was asked for cannot be had on this machine",
+            "0:all checks passed",
+            "1:a check failed, or the members could not be started",
+            "2:invalid arguments",
+            "3:a requested fault or disk is not available on this machine",
             "130:interrupted",
         })
 public final class TortureCommand implements Callable<Integer> {
@@ -69,13 +69,13 @@ public final class TortureCommand implements Callable<Integer> {
     @Option(
             names = "--minutes",
             paramLabel = "M",
-            description = "How long, in minutes; 0.5 is half of one. Default: 1; with --lying-disk 0.25.")
+            description = "The duration in minutes, such as 0.5. Default: 1; with --lying-disk 0.25.")
     private @Nullable BigDecimal minutes;
 
     @Option(names = "--nodes", paramLabel = "N", description = "How many members, 3 to 5. Default: the seed decides.")
     private @Nullable Integer nodes;
 
-    @Option(names = "--seed", paramLabel = "S", description = "Decides about the plan. Default: chance.")
+    @Option(names = "--seed", paramLabel = "S", description = "The seed for the schedule of faults. Default: random.")
     private @Nullable Long seed;
 
     @Option(
@@ -83,35 +83,29 @@ public final class TortureCommand implements Callable<Integer> {
             paramLabel = "FAULT",
             split = "\\s*,\\s*",
             splitSynopsisLabel = ",",
-            description = "These alone: ${COMPLETION-CANDIDATES}. Default: all that there can be here.")
+            description = "The faults to inject: ${COMPLETION-CANDIDATES}. Default: all that are available.")
     private @Nullable List<FaultType> faults;
 
     @Option(
             names = "--dir",
             paramLabel = "DIR",
-            description = "An empty folder for disks and logs, which is kept; default: a fresh temporary one.")
+            description = "An empty directory for disks and logs, which is kept; default: a fresh temporary one.")
     private @Nullable Path folder;
 
     @Option(
             names = "--lying-disk",
             description =
-                    "No sync does anything, and all members lose their power at once every six seconds: this must fail,"
-                            + " or the checks are worth nothing.")
+                    "Tests the checks: ignores syncs, and cuts the power of all members every six seconds. This run must fail.")
     private boolean isLying;
 
     @Option(
             names = "--upgrade-from",
             paramLabel = "JAR",
-            description =
-                    "Instead of faults: the members begin with the command line's jar of an older version, and are"
-                            + " replaced by this one, one after the other, and one of them back and forth.")
+            description = "Tests a rolling upgrade from this older command-line jar, with a rollback of one member,"
+                    + " instead of injecting faults.")
     private @Nullable Path older;
 
-    @Option(
-            names = "--older-members",
-            description =
-                    "With --upgrade-from: the older version is one before client sessions, and members of this one are"
-                            + " told so until all are upgraded.")
+    @Option(names = "--older-members", description = "With --upgrade-from: the older version predates client sessions.")
     private boolean withOlderMembers;
 
     @Option(names = "--on-disk", description = "The members keep their entries in RocksDB.")
@@ -119,9 +113,9 @@ public final class TortureCommand implements Callable<Integer> {
 
     @Option(
             names = "--hosts",
-            description =
-                    "Instead of memstores: hosts, 3 by default, with a map in " + ShardedMapClient.SHARDS
-                            + " shards, and a bank. Only they get the faults SLOW_SYNC, REPLACE and DAMAGE (of one group's files). No backups are taken.")
+            description = "Tests hosts, 3 by default, with a map in " + ShardedMapClient.SHARDS
+                    + " shards, and a bank. Only they get the faults SLOW_SYNC, REPLACE and DAMAGE (of one group's"
+                    + " files). No backups are taken.")
     private boolean isOfHosts;
 
     @Option(
@@ -144,10 +138,9 @@ public final class TortureCommand implements Callable<Integer> {
 
     @Option(
             names = "--store",
-            description =
-                    "Instead of memstores: members of a store, 3 by default, and processes that hold its locks and lead its"
-                            + " elections. All are killed and paused, and write to a resource that checks tokens. The"
-                            + " members have small heaps, and serve a crowd of waiters and readers that stall.")
+            description = "Tests members of a store, 3 by default, and processes that hold its locks and lead its"
+                    + " elections. All are killed and paused, and write to a resource that checks tokens. The"
+                    + " members have small heaps, and serve many waiters and stalled readers.")
     private boolean isOfStore;
 
     @Option(

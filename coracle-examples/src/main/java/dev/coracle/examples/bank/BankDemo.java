@@ -31,8 +31,8 @@ import picocli.CommandLine.Spec;
 /** The {@code coracle demo bank} command. */
 @Command(
         name = "bank",
-        description =
-                "Runs accounts as entities on three hosts through a command that throws, a kill, a new fee and a restore, and counts the money.")
+        description = "Runs accounts as entities through a failing command, a killed host, a new fee and a"
+                + " restore, and checks the total balance.")
 public final class BankDemo implements Callable<Integer> {
     private static final int PAYERS = 4;
     private static final int REQUESTS = 50;

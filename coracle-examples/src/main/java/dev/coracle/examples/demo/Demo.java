@@ -38,19 +38,19 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "demo",
         subcommands = {ShardsDemo.class, BankDemo.class},
-        header = "Starts three memstores, kills the one that leads, and checks that nothing is lost.",
+        header = "Starts three members, kills the leader, and checks that no write is lost.",
         description = {
             "",
-            "Three processes are started. The leader is killed in the middle of 1,000 writes and started again; then it is"
-                    + " checked that no acknowledged write is lost and that the three are equal. The cluster stays up to"
-                    + " be played with, until Ctrl+C, which ends all three.",
+            "Starts three memstore processes, kills the leader during 1,000 writes, and restarts it."
+                    + " Then checks that all three have the same state, with every acknowledged write. The cluster"
+                    + " keeps running until you press Ctrl+C.",
             ""
         },
         exitCodeListHeading = "%nExit status:%n",
         exitCodeList = {
-            "0:every check held",
-            "1:one did not, or the cluster could not be started",
-            "2:wrong arguments",
+            "0:all checks passed",
+            "1:a check failed, or the cluster could not be started",
+            "2:invalid arguments",
             "130:interrupted before the checks were done",
         })
 public final class Demo implements Callable<Integer> {
@@ -70,10 +70,11 @@ public final class Demo implements Callable<Integer> {
     @Option(
             names = "--data-dir",
             paramLabel = "DIR",
-            description = "An empty folder for the data and the logs, which is kept; default: a fresh temporary one.")
+            description =
+                    "An empty directory for the data and the logs, which is kept; default: a fresh temporary one.")
     private @Nullable Path dataDirectory;
 
-    @Option(names = "--exit", description = "Ends the cluster after the checks.")
+    @Option(names = "--exit", description = "Stops the cluster after the checks.")
     private boolean exits;
 
     @Option(

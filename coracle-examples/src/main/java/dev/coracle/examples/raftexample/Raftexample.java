@@ -22,7 +22,7 @@ import picocli.CommandLine.Spec;
  */
 @Command(
         name = "raftexample",
-        description = "A member of etcd's raftexample cluster: the Go program's flags, files, protocol and API.",
+        description = "Runs a member of a cluster of etcd's raftexample.",
         mixinStandardHelpOptions = true)
 public final class Raftexample implements Callable<Integer> {
     @Spec

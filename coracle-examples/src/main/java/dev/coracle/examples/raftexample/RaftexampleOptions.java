@@ -38,7 +38,7 @@ final class RaftexampleOptions {
     @Option(
             names = {"--id", "-id"},
             defaultValue = "1",
-            description = "this node's number. Default ${DEFAULT-VALUE}")
+            description = "this node's ID. Default ${DEFAULT-VALUE}")
     long id;
 
     @Option(
@@ -52,7 +52,7 @@ final class RaftexampleOptions {
             arity = "0..1",
             fallbackValue = "true",
             paramLabel = "BOOL",
-            description = "wait to be added to a cluster that exists")
+            description = "wait to be added to an existing cluster")
     boolean join;
 
     @Option(
@@ -61,7 +61,7 @@ final class RaftexampleOptions {
             defaultValue = "applied",
             converter = AckConverter.class,
             description =
-                    "when a write is answered: applied, or proposed as the Go program does. Default ${DEFAULT-VALUE}")
+                    "when a write is acknowledged: applied, or proposed as the Go program does. Default ${DEFAULT-VALUE}")
     Ack ack = Ack.APPLIED;
 
     @Option(
@@ -74,25 +74,24 @@ final class RaftexampleOptions {
 
     @Option(
             names = "--unchecked",
-            description = "take what harms Go nodes, as the Go program does: keys and values that are no UTF-8, and"
-                    + " addresses that are no URLs")
+            description = "accept input that breaks Go nodes, as the Go program does: invalid UTF-8 and invalid URLs")
     boolean unchecked;
 
-    @Option(names = "--require-data", description = "refuse to start without a log of before")
+    @Option(names = "--require-data", description = "refuse to start without an existing log")
     boolean requireData;
 
     @Option(
             names = "--timeout",
             defaultValue = "5s",
             converter = DurationConverter.class,
-            description = "how long a request waits at most. Default ${DEFAULT-VALUE}")
+            description = "the request timeout. Default ${DEFAULT-VALUE}")
     Duration timeout = Duration.ofSeconds(5);
 
     @Option(
             names = "--directory",
             defaultValue = ".",
             converter = DirectoryConverter.class,
-            description = "where the data directories are. Default: here, as the Go program has them")
+            description = "where the data directories are. Default: the current directory")
     Path directory = Path.of(".");
 
     static final class AckConverter implements ITypeConverter<Ack> {

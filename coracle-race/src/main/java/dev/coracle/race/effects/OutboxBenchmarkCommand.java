@@ -21,7 +21,7 @@ import picocli.CommandLine.Spec;
 /** The {@code race effects} command, which measures the cost of events, idempotency keys, messages and timers. */
 @Command(
         name = "effects",
-        description = "Measures what effects and keys cost, on durable members and hosts in one process.")
+        description = "Benchmarks effects and idempotency keys, on durable members and hosts in one process.")
 public final class OutboxBenchmarkCommand implements Callable<Integer> {
     /** The measurements that this command offers. */
     public enum Part {

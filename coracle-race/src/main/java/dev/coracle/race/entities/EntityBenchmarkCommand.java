@@ -27,7 +27,8 @@ import picocli.CommandLine.Spec;
 /** The {@code race entities} command, which compares entities with a hand-written state machine and PostgreSQL. */
 @Command(
         name = "entities",
-        description = "Measures entities on three durable hosts, beside a hand-written state machine and PostgreSQL.")
+        description =
+                "Benchmarks entities on three durable hosts, against a hand-written state machine and PostgreSQL.")
 public final class EntityBenchmarkCommand implements Callable<Integer> {
     private static final int MAX_ACCOUNTS = 1_000_000;
 

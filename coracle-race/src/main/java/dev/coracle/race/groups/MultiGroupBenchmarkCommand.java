@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** The {@code race groups} command, which benchmarks hosts that run many Raft groups. */
-@Command(name = "groups", description = "Measures three durable hosts of many groups.")
+@Command(name = "groups", description = "Benchmarks three durable hosts with many groups.")
 public final class MultiGroupBenchmarkCommand implements Callable<Integer> {
     /** The measurements that this command offers. */
     public enum Part {

@@ -37,13 +37,13 @@ public abstract class MemberOptions {
             names = {"--raft-addr", "--raft-address"},
             required = true,
             paramLabel = "HOST:PORT",
-            description = "Where this member listens for the other ones.")
+            description = "The address to listen on for members and Java clients.")
     private String raftAddress;
 
     @Option(
             names = {"--advertise-addr", "--advertise-address"},
             paramLabel = "HOST:PORT",
-            description = "Where the other members reach this one, if that is not --raft-addr.")
+            description = "The address that others connect to; default: --raft-addr.")
     private @Nullable String advertisedAddress;
 
     @ArgGroup
@@ -53,23 +53,21 @@ public abstract class MemberOptions {
             names = {"--data-dir", "--data-directory"},
             converter = DirectoryConverter.class,
             paramLabel = "DIR",
-            description =
-                    "Where everything is kept, never wiped; default: ${COMMAND-NAME}-data/HOST-PORT, those of --raft-addr.")
+            description = "The data directory; default: ${COMMAND-NAME}-data/HOST-PORT, from --raft-addr.")
     private @Nullable Path dataDirectory;
 
     @Option(
             names = "--config",
             paramLabel = "FILE",
-            description =
-                    "A file in TOML. Its table [${COMMAND-NAME}] has options of this command; outside of it stand settings as"
-                            + " in raftify's common_raftnode_config.toml, the same for all members: tick_interval, election_tick,"
-                            + " heartbeat_tick, snapshot_interval, cluster_id.")
+            description = "A TOML settings file. The table [${COMMAND-NAME}] holds this command's options. These"
+                    + " top-level keys, as in raftify, must be equal on all members: tick_interval, election_tick,"
+                    + " heartbeat_tick, snapshot_interval, cluster_id.")
     private @Nullable Path configFile;
 
     @Option(
             names = "--snapshot-entries",
             paramLabel = "N",
-            description = "After how many entries a snapshot is taken; default: 50000.")
+            description = "The number of entries between snapshots; default: 50000.")
     private @Nullable Long snapshotEntries;
 
     @Option(
@@ -81,19 +79,19 @@ public abstract class MemberOptions {
     @Option(
             names = "--cluster-name",
             paramLabel = "NAME",
-            description = "The same for all members: those of another cluster are refused; default: default.")
+            description = "The cluster's name. Members with another name are refused; default: default.")
     private @Nullable String clusterName;
 
     @Option(
             names = "--require-data",
-            description =
-                    "Does not start with an empty data folder, so that a volume which was not mounted is noticed.")
+            description = "Refuses to start with an empty data directory, which detects an unmounted volume.")
     private boolean requireData;
 
     @Option(
             names = "--ignore-cluster",
             paramLabel = "ID",
-            description = "Releases a founder that stopped because another cluster called it; the error names the id.")
+            description =
+                    "Starts this member although the cluster with this ID also claims its address. The startup error shows the ID.")
     private @Nullable String ignoreCluster;
 
     @Option(
@@ -101,14 +99,13 @@ public abstract class MemberOptions {
             paramLabel = "CLUSTER:INDEX",
             split = "\\s*,\\s*",
             splitSynopsisLabel = ",",
-            description =
-                    "Skips a command that stops every member; the error names the value. The same for all members.")
+            description = "Skips a command that stops every member. Set the value from the error on all members.")
     private List<String> skippedEntries = List.of();
 
     @Option(
             names = "--priority",
             paramLabel = "N",
-            description = "How much this member is to lead, compared with the others; default: 0.")
+            description = "Members with a higher priority are preferred as leader; default: 0.")
     private long priority;
 
     @Option(
@@ -122,7 +119,7 @@ public abstract class MemberOptions {
             names = "--segment-bytes",
             paramLabel = "SIZE",
             converter = SizeConverter.ToInt.class,
-            description = "The size of the log's files; default: 64000000.")
+            description = "The size of a log segment; default: 64000000.")
     private @Nullable Integer segmentBytes;
 
     /** The options that decide how a member with an empty data directory creates or joins a cluster. */
@@ -132,15 +129,15 @@ public abstract class MemberOptions {
                 paramLabel = "HOST:PORT",
                 split = "\\s*,\\s*",
                 splitSynopsisLabel = ",",
-                description = "Joins the cluster of these members; asks them for 30 seconds at most.")
+                description = "Joins the cluster of these members, retrying for up to 30 seconds.")
         private @Nullable List<String> peers;
 
         @Option(
                 names = {"--cluster-config", "--members"},
                 paramLabel = "MEMBERS",
                 description =
-                        "Starts as one of the first members: a list such as 1=a:7000,2=b:7000,3=c:7000, or a file as"
-                                + " raftify's cluster_config.toml.")
+                        "Starts as one of the initial members: a list such as 1=a:7000,2=b:7000,3=c:7000, or a file"
+                                + " like raftify's cluster_config.toml.")
         private @Nullable List<String> members;
 
         @Option(
@@ -149,9 +146,8 @@ public abstract class MemberOptions {
                 split = "\\s*,\\s*",
                 splitSynopsisLabel = ",",
                 description =
-                        "Where other members are, or will be: an empty folder joins their cluster if there is one,"
-                                + " and makes a new one otherwise. For the first member, so that it can always be started in the"
-                                + " same way.")
+                        "For the first member: with an empty data directory, joins the cluster at these addresses if"
+                                + " there is one, and otherwise bootstraps a new cluster.")
         private @Nullable List<String> companions;
 
         @Option(
@@ -159,19 +155,19 @@ public abstract class MemberOptions {
                 paramLabel = "HOST:PORT",
                 split = "\\s*,\\s*",
                 splitSynopsisLabel = ",",
-                description =
-                        "The first members, the same for all members, as for the pods of a StatefulSet. An empty folder"
-                                + " joins their cluster, or founds it with them when all are empty, and waits until it can.")
+                description = "The initial members' addresses, identical on all members, as in a StatefulSet. A member"
+                        + " with an empty data directory waits until it can join their cluster, or bootstraps one with"
+                        + " them if all are empty.")
         private @Nullable List<String> founders;
     }
 
     @Option(
             names = "--replaces",
             paramLabel = "ID",
-            description = "With --peer-addr: takes the place of a member that does not come back.")
+            description = "With --peer-addr: replaces this permanently failed member.")
     private @Nullable Long replaces;
 
-    @Option(names = "--learner", description = "With --peer-addr: joins as a member that never votes.")
+    @Option(names = "--learner", description = "With --peer-addr: joins as a learner, which does not vote.")
     private boolean learner;
 
     /** A member's TLS certificate options. Their names match those of etcdctl and of Coracle's other commands. */
@@ -181,7 +177,7 @@ public abstract class MemberOptions {
                 paramLabel = "FILE",
                 required = true,
                 description =
-                        "Encrypts everything between members, with this certificate (PEM, PKCS #12 or JKS); read again when it changes.")
+                        "Enables TLS with this certificate (PEM, PKCS #12 or JKS), which is reloaded when it changes.")
         private Path certificate = Path.of("");
 
         @Option(
@@ -194,14 +190,14 @@ public abstract class MemberOptions {
                 names = "--key-password-file",
                 paramLabel = "FILE",
                 description =
-                        "Holds the password of the key or key store (default: the value of CORACLE_KEY_PASSWORD).")
+                        "A file with the password of the key or key store (default: the value of CORACLE_KEY_PASSWORD).")
         private @Nullable Path passwordFile;
 
         @Option(
                 names = "--cacert",
                 paramLabel = "FILE",
                 required = true,
-                description = "The certificates of which one must have signed those of the other members.")
+                description = "The CA certificates that signed the other members' certificates.")
         private Path authorities = Path.of("");
 
         TlsFiles read(Path trusted) throws IOException {
@@ -218,7 +214,7 @@ public abstract class MemberOptions {
     @Option(
             names = {"--cert-roles", "--certificate-roles"},
             description =
-                    "With --cert: others may do what their certificates say, as members, clients or administrators.")
+                    "With --cert: enforces the role in each caller's certificate (member, client or administrator).")
     private boolean certificateRoles;
 
     /**

@@ -39,9 +39,10 @@ public final class MemberProcess {
             "Each option can also be a variable, --data-dir for example CORACLE_DATA_DIR, and a key in the table"
                     + " [${COMMAND-NAME}] of the file that --config names, such as data_dir. Arguments win over variables, and"
                     + " these over the file. A SIZE is a number of bytes, or has a unit, as in 256MiB.";
-    public static final String ENDED = "0:it left the cluster, was removed, or was ended by SIGTERM, SIGINT or SIGHUP";
-    public static final String FAILED = "1:it could not start, or failed later; the standard error says why";
-    public static final String WRONG_ARGUMENTS = "2:wrong arguments";
+    public static final String ENDED =
+            "0:the member left the cluster, was removed, or received SIGTERM, SIGINT or SIGHUP";
+    public static final String FAILED = "1:the member failed to start, or failed later";
+    public static final String WRONG_ARGUMENTS = "2:invalid arguments";
 
     /**
      * The prefix of the error message for an address that cannot be bound. A parent process may then try another
@@ -59,10 +60,10 @@ public final class MemberProcess {
     @Option(
             names = "--web-server",
             paramLabel = "HOST:PORT",
-            description = "Where the web API listens; default: nowhere.")
+            description = "The address of the web API; default: disabled.")
     private @Nullable String webAddress;
 
-    @Option(names = "--exit-with-parent", hidden = true, description = "Ends when the standard input does.")
+    @Option(names = "--exit-with-parent", hidden = true, description = "Exits when standard input is closed.")
     private boolean exitsWithParent;
 
     @Option(

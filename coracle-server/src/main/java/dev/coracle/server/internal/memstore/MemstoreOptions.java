@@ -20,9 +20,7 @@ import picocli.CommandLine.TypeConversionException;
 public final class MemstoreOptions extends MemberOptions {
     @Option(
             names = "--older-members",
-            description =
-                    "Others may run a version before client sessions, or this one may go back to it: snapshots are"
-                            + " written as such versions read them. No released version needs this.")
+            description = "Writes snapshots for versions that predate client sessions. No released version needs this.")
     private boolean olderMembers;
 
     @Option(
@@ -30,7 +28,7 @@ public final class MemstoreOptions extends MemberOptions {
             paramLabel = "SIZE",
             converter = SizeConverter.ToInt.class,
             defaultValue = "1MiB",
-            description = "How long a value may be, about; the same for all members; default: ${DEFAULT-VALUE}.")
+            description = "The approximate maximum size of a value, equal on all members; default: ${DEFAULT-VALUE}.")
     private int maxEntryBytes;
 
     @Option(
@@ -42,9 +40,8 @@ public final class MemstoreOptions extends MemberOptions {
 
     @Option(
             names = "--on-disk",
-            description =
-                    "Keeps the entries in RocksDB, so that they may be larger than the heap. A cluster can be given"
-                            + " this one member at a time; there is no way back once all have it.")
+            description = "Keeps the entries in RocksDB, so that they may be larger than the heap. You can enable this"
+                    + " one member at a time, but cannot undo it once all members have it.")
     private boolean onDisk;
 
     @Option(
@@ -52,8 +49,8 @@ public final class MemstoreOptions extends MemberOptions {
             paramLabel = "native|raft-rs",
             converter = Dialects.class,
             completionCandidates = DialectNames.class,
-            description = "Whose protocol a new cluster speaks: our own, or raftify's, so that nodes of the Rust"
-                    + " framework can be members too; default: native. With --peer-addr it is that cluster's.")
+            description = "The protocol of a new cluster: native, or raftify's for a cluster with Rust members;"
+                    + " default: native. With --peer-addr, the cluster's protocol is used.")
     private @Nullable Dialect dialect;
 
     /** The command-line names of the protocol dialects that the framework supports. */

@@ -38,9 +38,8 @@ public final class StoreOptions extends MemberOptions {
             paramLabel = "URL",
             split = "\\s*,\\s*",
             splitSynopsisLabel = ",",
-            description =
-                    "Where etcd's API is served: http://HOST:PORT trusts everybody, https://HOST:PORT shows --cert and"
-                            + " asks clients for theirs; default: nowhere.")
+            description = "The URLs of etcd's API. http://HOST:PORT accepts any client, and https://HOST:PORT uses"
+                    + " --cert and requires client certificates; default: disabled.")
     private List<String> listenUrls = List.of();
 
     @Option(
@@ -48,19 +47,18 @@ public final class StoreOptions extends MemberOptions {
             paramLabel = "URL",
             split = "\\s*,\\s*",
             splitSynopsisLabel = ",",
-            description = "Where clients reach this member, as etcd's member list shows it; default: where it listens.")
+            description = "The URLs to advertise in etcd's member list; default: the listen URLs.")
     private List<String> advertisedUrls = List.of();
 
     @Option(
             names = "--client-cacert",
             paramLabel = "FILE",
-            description = "The certificates of which one must have signed those of etcd's clients; default: --cacert.")
+            description = "The CA certificates for verifying etcd clients; default: --cacert.")
     private @Nullable Path clientAuthorities;
 
     @Option(
             names = NO_CLIENT_CERTS,
-            description =
-                    "Lets https ask etcd's clients for no certificate, so that it encrypts, and trusts everybody.")
+            description = "Accepts https clients without a certificate. Traffic is encrypted, but anyone has access.")
     private boolean noClientCertificates;
 
     @Option(
@@ -72,8 +70,7 @@ public final class StoreOptions extends MemberOptions {
             names = PROGRESS,
             paramLabel = "TIME",
             converter = DurationConverter.class,
-            description =
-                    "How often an idle watch of etcd's API is told the newest revision, if it asks for that; default: 5s.")
+            description = "The interval of progress notifications for idle etcd watches; default: 5s.")
     private @Nullable Duration progressInterval;
 
     @Option(
@@ -81,8 +78,7 @@ public final class StoreOptions extends MemberOptions {
             paramLabel = "SIZE",
             converter = SizeConverter.class,
             description =
-                    "Sets for all members how much the keys and leases may take before growth is refused; at first"
-                            + " 128MiB. The history takes up to 64MiB more.")
+                    "The cluster-wide size limit for keys and leases; initially 128MiB. The history takes up to 64MiB more.")
     private @Nullable Long maxStateBytes;
 
     public StoreOptions() {
