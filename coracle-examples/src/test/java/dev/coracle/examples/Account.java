@@ -101,12 +101,17 @@ record Account(long cents, long bookings) {
         }
     }
 
-    /** Schedules a booking under each name, or cancels those timers if the time is null. */
+    /** Schedules a booking under each name, or cancels those timers if the time is null. One name starts a task instead. */
     record Schedule(List<String> names, Instant time, long cents, boolean fragile)
             implements Request, Command<Account, Void> {
         @Override
         public Void run(Entity<Account> entity) {
-            names.forEach(time == null ? entity::cancel : name -> entity.schedule(name, time, credit(cents, fragile)));
+            if (names.contains(DepositTask.NAME)) {
+                DepositTask.start(entity, cents);
+            } else {
+                names.forEach(
+                        time == null ? entity::cancel : name -> entity.schedule(name, time, credit(cents, fragile)));
+            }
             return null;
         }
     }

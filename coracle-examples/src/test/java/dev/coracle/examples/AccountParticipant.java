@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 
@@ -39,6 +40,8 @@ public final class AccountParticipant implements Side, AutoCloseable {
     private final Map<String, RaftHost> hostsByAddress = new HashMap<>();
     private final List<Event<Booking>> published = new CopyOnWriteArrayList<>();
     private volatile CompletableFuture<Boolean> mayPublish = CompletableFuture.completedFuture(true);
+    private final Map<String, String> taskKeysByAccount = new ConcurrentHashMap<>();
+    private boolean hasTasks;
     private HostClient client;
 
     /** The entity type with which hosts start. */
@@ -101,6 +104,14 @@ public final class AccountParticipant implements Side, AutoCloseable {
                         .toString();
             }
             case "create work" -> createWork(order[1], order[2]);
+            case "enable tasks" -> {
+                hasTasks = true;
+                hostedType = DepositTask.ACCOUNTS;
+            }
+            case "start task" -> call(order[1], new Schedule(List.of(DepositTask.NAME), Instant.EPOCH, 256, false));
+            case "task key" -> {
+                return taskKeysByAccount.getOrDefault(order[1], "");
+            }
             case "retry" -> {
                 for (String id : admin().parked("", 100).join().keys()) {
                     admin().repeat(id).join();
@@ -133,6 +144,9 @@ public final class AccountParticipant implements Side, AutoCloseable {
                 .tickInterval(Duration.ofMillis(50))
                 .segmentBytes(64 << 10)
                 .publisher(Account.BOOKED, events -> mayPublish.thenRun(() -> published.addAll(events)));
+        if (hasTasks) {
+            DepositTask.addHandler(builder, taskKeysByAccount::put);
+        }
         hostsByAddress.put(address, (join.isEmpty() ? builder : builder.join(join)).start(Till.world(aheadMillis)));
     }
 

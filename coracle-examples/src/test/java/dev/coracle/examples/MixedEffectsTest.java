@@ -124,7 +124,7 @@ class MixedEffectsTest {
     }
 
     @ParameterizedTest(allowZeroInvocations = true)
-    @MethodSource("dev.coracle.server.testing.Released#oldestAndNewestWithPlacement")
+    @MethodSource("dev.coracle.server.testing.Released#withPlacement")
     void eachVersionLeadsEffectsAndMovesAndTheWayBackStaysOpen(Path version) throws Exception {
         process = Released.start(version, TillParticipant.class);
         released = Side.in(process);

@@ -13,6 +13,7 @@ import dev.coracle.server.EntitiesCommand;
 import dev.coracle.server.testing.Released;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
@@ -31,7 +32,7 @@ import picocli.CommandLine;
 
 /**
  * Hosts of a release and of this version run two shards of entities. Each version leads one shard, serves the other's client, and exchanges
- * messages with the other shard. The leaders then swap, and finish each other's parked work, blocked messages and events. Finally all hosts
+ * messages with the other shard. The leaders then swap, and finish each other's parked work, blocked messages, tasks and events. Finally all hosts
  * are upgraded and rolled back, and the release finishes the work that this version has left.
  */
 @Tag("long")
@@ -53,6 +54,14 @@ class MixedEntitiesTest {
     private Side released;
     private HostClient operator;
     private int keys;
+    private boolean hasTasks;
+
+    /** The accounts that have a pending task. */
+    private final List<String> depositors = new ArrayList<>();
+
+    static List<Path> releases() throws IOException {
+        return Released.since("9e2ff4b3");
+    }
 
     @AfterEach
     void end() throws InterruptedException {
@@ -64,7 +73,7 @@ class MixedEntitiesTest {
     }
 
     @ParameterizedTest(allowZeroInvocations = true)
-    @MethodSource("dev.coracle.examples.ReleasedEntitiesTest#releases")
+    @MethodSource("releases")
     void eachVersionFinishesTheWorkOfTheOther(Path version) throws Exception {
         startCluster(version, false);
         released.perform("stop", addresses.get(1));
@@ -149,6 +158,10 @@ class MixedEntitiesTest {
         process = Released.start(version, AccountParticipant.class);
         released = Side.in(process);
         assertThat(released.perform("origin")).contains("/" + version.getFileName() + "/");
+        hasTasks = Released.isAtLeast(version, "ead0210e");
+        if (hasTasks) {
+            onBothSides("enable tasks");
+        }
         start(released, 1, "", 0);
         start(isSecondHostCurrent ? current : released, 2, addresses.get(0), 0);
         start(released, 3, addresses.get(0), 0);
@@ -207,7 +220,26 @@ class MixedEntitiesTest {
         }
         awaitParked(pairs);
         allPairs.addAll(pairs);
+        if (hasTasks) {
+            startTask(newKey(0), current);
+            startTask(newKey(1), released);
+        }
         return pairs;
+    }
+
+    private void startTask(String key, Side caller) throws Exception {
+        caller.perform("open", key);
+        caller.perform("start task", key);
+        Await.until("the first attempt for " + key, () -> !taskKeys(key).isEmpty());
+        depositors.add(key);
+    }
+
+    /** Returns the idempotency keys with which the two versions have attempted an account's task. */
+    private List<String> taskKeys(String key) throws Exception {
+        return Stream.of(released.perform("task key", key), current.perform("task key", key))
+                .filter(taskKey -> !taskKey.isEmpty())
+                .distinct()
+                .toList();
     }
 
     private void awaitParked(List<Pair> pairs) throws Exception {
@@ -232,6 +264,11 @@ class MixedEntitiesTest {
             assertEventsMatchBookings(pair.payer);
             assertEventsMatchBookings(pair.payee);
         }
+        for (String key : depositors) {
+            awaitDescription(key, "256 [] []");
+            assertThat(taskKeys(key)).hasSize(1);
+        }
+        depositors.clear();
         SHARDS.forEach(shard ->
                 assertThat(operator.verify(shard, PATIENCE).join().problems()).isEmpty());
     }

@@ -62,7 +62,7 @@ class MixedHostsTest {
     }
 
     static List<Path> releases() throws IOException {
-        return Released.oldestAndNewest(Released.oldestAndNewestWithPlacement());
+        return Released.oldestAndNewest(Released.withPlacement());
     }
 
     @ParameterizedTest(allowZeroInvocations = true)

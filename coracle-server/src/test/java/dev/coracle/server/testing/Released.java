@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 public final class Released {
     /** The releases in their order. One that is not listed counts as newer than these. */
     private static final List<String> ORDER =
-            List.of("7b47f5f", "50d68251", "86047c16", "a5da3a54", "4d560711", "9e2ff4b3");
+            List.of("7b47f5f", "50d68251", "86047c16", "a5da3a54", "4d560711", "9e2ff4b3", "ead0210e");
 
     /** Whether {@link #oldestAndNewest} leaves out the oldest release. CI sets the property for three commits in four. */
     private static final boolean SKIPS_OLDEST = Boolean.getBoolean("coracle.skip.oldest.release");
@@ -49,12 +49,19 @@ public final class Released {
         return versions.subList(Math.max(0, versions.size() - 1), versions.size());
     }
 
-    /**
-     * Returns release 4d560711 and the newest release. Only 4d560711 has effects and placement without level 8, so only its hosts
-     * exercise the fallbacks for that combination.
-     */
-    public static List<Path> oldestAndNewestWithPlacement() throws IOException {
-        return select(versionsWith("placed.tar.gz"), true);
+    /** Returns the releases with effects and placement, which are one for each level from 7 on. */
+    public static List<Path> withPlacement() throws IOException {
+        return since("4d560711");
+    }
+
+    /** Returns a release and all later ones. */
+    public static List<Path> since(String commit) throws IOException {
+        return versions().stream().filter(version -> isAtLeast(version, commit)).toList();
+    }
+
+    /** Returns whether a release is the given one or a later one. */
+    public static boolean isAtLeast(Path version, String commit) {
+        return rank(version) >= ORDER.indexOf(commit);
     }
 
     /** For what the first version, which knows the fewest calls and formats, does differently. */
@@ -67,12 +74,8 @@ public final class Released {
      * {@code coracle.skip.oldest.release} leaves out the first.
      */
     public static List<Path> oldestAndNewest(List<Path> versions) {
-        return select(versions, !SKIPS_OLDEST);
-    }
-
-    private static List<Path> select(List<Path> versions, boolean withOldest) {
         return versions.stream()
-                .filter(version -> (withOldest && version.equals(versions.get(0)))
+                .filter(version -> (!SKIPS_OLDEST && version.equals(versions.get(0)))
                         || version.equals(versions.get(versions.size() - 1))
                         || rank(version) == ORDER.size())
                 .toList();
@@ -80,12 +83,12 @@ public final class Released {
 
     /** Whether the members of a version can say which founders they have. */
     public static boolean hasFounders(Path version) {
-        return rank(version) >= ORDER.indexOf("a5da3a54");
+        return isAtLeast(version, "a5da3a54");
     }
 
     /** Whether the members of a version state their level and compare their states. The first two releases do neither. */
     public static boolean hasLevels(Path version) {
-        return rank(version) >= ORDER.indexOf("86047c16");
+        return isAtLeast(version, "86047c16");
     }
 
     /** Unpacks the directories {@code name} of a version to a folder and returns the text of what they must contain. */
