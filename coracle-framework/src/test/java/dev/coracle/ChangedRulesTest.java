@@ -134,19 +134,19 @@ class ChangedRulesTest {
                 .propose("emit a")
                 .join();
         assertThat(client.effects("buyer").status().join().recorded()).isFalse();
-        assertThat(Files.readString(hosts.directory(1).resolve("cluster"))).doesNotContain("format=7");
+        assertThat(Files.readString(hosts.directory(1).resolve("cluster"))).doesNotContain("format=8");
 
         hosts.start(4, emittingSince(9, hosts.alone(4).members(founders)));
         until("the switch", () -> client.effects("buyer").status().join().recorded());
-        assertThat(Files.readString(hosts.directory(4).resolve("cluster"))).contains("format=7");
+        assertThat(Files.readString(hosts.directory(4).resolve("cluster"))).contains("format=8");
     }
 
     @Test
-    void aClusterFoundedAtLevel8GetsLevel9OnlyOnRequestAndReplaysBoth() throws Exception {
+    void aClusterFoundedAtLevel8GetsEachLaterLevelOnlyOnRequestAndReplaysAll() throws Exception {
         hosts.start(1, hosts.alone(1).type(Scripted.TYPE)).close();
         // A release of level 8 does not write the founder's level.
         Path file = hosts.directory(1).resolve("cluster");
-        String body = Files.readString(file).replace("founder-level=9\n", "").replaceFirst("crc32c=.*\n", "");
+        String body = Files.readString(file).replace("founder-level=10\n", "").replaceFirst("crc32c=.*\n", "");
         CRC32C checksum = new CRC32C();
         checksum.update(body.getBytes(StandardCharsets.UTF_8));
         Files.writeString(file, body + "crc32c=" + Long.toHexString(checksum.getValue()) + "\n");
@@ -157,10 +157,13 @@ class ChangedRulesTest {
         client.require(9, 0).join();
         pay(2);
         assertThat(file).content().contains("format=7", "lowest-level=9");
+        client.require(10, 0).join();
+        pay(3);
+        assertThat(file).content().contains("format=8", "lowest-level=10");
 
         hosts.get(1).close();
         hosts.start(1, emittingSince(9, hosts.alone(1)));
-        pay(3);
+        pay(4);
     }
 
     @Test

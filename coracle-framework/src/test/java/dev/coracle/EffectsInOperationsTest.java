@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(120)
 @Tag("slow")
 @ParameterizedClass
-@ValueSource(ints = {7, 9})
+@ValueSource(ints = {7, 10})
 class EffectsInOperationsTest {
     private final int level;
     private final Set<String> published = ConcurrentHashMap.newKeySet();
@@ -106,7 +106,7 @@ class EffectsInOperationsTest {
     @Test
     void onlyAnOperatorSwitchesAnExistingCluster() {
         pay("buyer", "shop");
-        assertThat(status("buyer").recorded()).isEqualTo(level == 9);
+        assertThat(status("buyer").recorded()).isEqualTo(level == 10);
         client.require(8, 0).join();
         pay("buyer", "shop");
         assertThat(status("buyer").recorded()).isTrue();

@@ -327,7 +327,7 @@ class EffectsTest {
         raft.snapshot().join();
         raft.close();
 
-        assertThat(Files.readString(directory.resolve("a/cluster"))).contains("format=7", "lowest-level=9");
+        assertThat(Files.readString(directory.resolve("a/cluster"))).contains("format=8", "lowest-level=10");
         assertThat(start(builder("a", new Journal()))
                         .propose("b", Once.key("k"))
                         .join())

@@ -95,9 +95,9 @@ class EffectsCommandTest {
                     .doesNotContain("gap");
             assertThat(run(0, "delete", "buyer", "--yes")).contains("warning: buyer: dropped timers: 1");
 
-            assertThat(run(0, "require", "--level=9")).contains("requires level 9");
+            assertThat(run(0, "require", "--level=10")).contains("requires level 10");
             assertThat(run(1, "require", "--application-version=1")).contains("has application version 0");
-            assertThat(run(2, "require", "--level=99")).contains("level: 99 must be from 5 to");
+            assertThat(run(2, "require", "--level=109")).contains("level: 99 must be from 5 to");
         }
     }
 }

@@ -204,7 +204,7 @@ class LevelsTest {
         Seat second = new Seat().start(current, machine, first.address);
         assertThat(first.perform("versions")).isEqualTo(disk ? "[level 4, level 4]" : "[level 3, level 3]");
         assertThat(second.perform("versions"))
-                .isEqualTo(disk ? "[level 3 on disk, level 9 on disk]" : "[level 3, level 9]");
+                .isEqualTo(disk ? "[level 3 on disk, level 10 on disk]" : "[level 3, level 10]");
 
         second.assertRefuses(5, "needs Coracle level 5: the leader runs an older Coracle");
         try (var client = RaftClient.builder(new LeveledNumbers(), Codec.int64())

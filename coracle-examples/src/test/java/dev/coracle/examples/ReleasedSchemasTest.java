@@ -99,6 +99,9 @@ class ReleasedSchemasTest {
             }
             checkContents();
         }
+        assertThat(folder.resolve("h1/cluster")).content().contains("lowest-level=9");
+        client.require(10, 0).join();
+        checkContents();
         finishWork(folder);
     }
 

@@ -178,7 +178,7 @@ class ChangedApplicationTest {
         List<RaftHost> hosts = IntStream.range(0, 3)
                 .mapToObj(machine -> founder(machine, PREVIOUS))
                 .toList();
-        machines.ask(client -> client.require(9, 0));
+        machines.ask(client -> client.require(10, 0));
         machines.ask(HostClient::pauseMoves);
         return hosts;
     }

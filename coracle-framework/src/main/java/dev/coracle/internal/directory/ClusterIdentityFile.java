@@ -121,9 +121,9 @@ public record ClusterIdentityFile(
      * reject the file's version, instead of misreading the directory.
      *
      * <p>File version 2 is written for level 3, version 3 for checkpoints, version 4 for level 5 (which adds the key
-     * {@code on-disk}), version 5 for levels 6 and 7, version 6 for level 8, and version 7 for level 9.
+     * {@code on-disk}), version 5 for levels 6 and 7, and versions 6 to 8 for levels 8 to 10.
      */
-    private static final int FORMAT = 7;
+    private static final int FORMAT = 8;
 
     private static final int MAX_BYTES = 16 << 20;
 
@@ -286,8 +286,11 @@ public record ClusterIdentityFile(
      * data directory do not recognize it, and refuse to start.
      */
     private int format() {
-        if (floor.covers(CompatibilityVersion.NORMALIZED_EFFECTS)) {
+        if (floor.covers(CompatibilityVersion.LEVEL_10)) {
             return FORMAT;
+        }
+        if (floor.covers(CompatibilityVersion.NORMALIZED_EFFECTS)) {
+            return 7;
         }
         if (floor.isFlagged()) {
             return floor.covers(CompatibilityVersion.RECORDED_EFFECTS)

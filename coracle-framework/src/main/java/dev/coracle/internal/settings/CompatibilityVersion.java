@@ -44,7 +44,7 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     public static final int FLAGGED_LEVEL = 5;
 
     /** The newest version of the data and wire formats (the format level) that this release supports. */
-    public static final int LEVEL = 9;
+    public static final int LEVEL = 10;
 
     /**
      * The special version number with which older encodings express "format version 3, with a disk-based state
@@ -72,6 +72,9 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
      * computed. The entities module also needs this version to store each value together with its schema ID.
      */
     public static final CompatibilityVersion NORMALIZED_EFFECTS = new CompatibilityVersion(9, false, 0);
+
+    /** The minimum version for all formats that release ead0210e cannot read. */
+    public static final CompatibilityVersion LEVEL_10 = new CompatibilityVersion(10, false, 0);
 
     /**
      * Returns the initial minimum version of a cluster of multi-group hosts, and of each of its groups. The value is

@@ -152,7 +152,13 @@ public sealed interface EntryEnvelope {
          */
         private static final int FIRST_NORMALIZED_TYPE = 17;
 
+        /** Entries with this type code or a higher one require {@link CompatibilityVersion#LEVEL_10}. */
+        private static final int FIRST_LEVEL_10_TYPE = 18;
+
         static OfEffects ofType(int type) {
+            if (type >= FIRST_LEVEL_10_TYPE) {
+                return new OfEffects(CompatibilityVersion.LEVEL_10);
+            }
             if (type >= FIRST_NORMALIZED_TYPE) {
                 return new OfEffects(CompatibilityVersion.NORMALIZED_EFFECTS);
             }

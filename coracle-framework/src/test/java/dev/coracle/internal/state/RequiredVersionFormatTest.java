@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.VerifiedLogRangeFile;
 import dev.coracle.internal.effects.state.ChecksumVerificationProgressFile;
+import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.node.FileDisk;
 import java.nio.file.Files;
@@ -94,6 +95,40 @@ class RequiredVersionFormatTest {
         assertThat(file.founding()).isEqualTo(new ClusterIdentityFile.Founding(3, 9));
         file.write(new FileDisk(), directory);
         assertThat(path).hasContent(text);
+    }
+
+    @Test
+    void theClusterFileOfLevelTen(@TempDir Path directory) throws Exception {
+        String text = """
+                format=8
+                lowest-level=10
+                lowest-application-version=0
+                on-disk=false
+                dialect=native
+                cluster-id=1a2cbbcbdb8e19b5
+                cluster-name=fixture
+                node-id=1
+                incarnation=eab39470d194bfe8
+                state=member
+                address=127.0.0.1:10501
+                kind=host
+                new-founders=3
+                founder-level=10
+                crc32c=d1b49400
+                """;
+        Path path = Files.writeString(directory.resolve(ClusterIdentityFile.NAME), text);
+        ClusterIdentityFile file = ClusterIdentityFile.read(new FileDisk(), directory);
+        assertThat(file.floor()).isEqualTo(CompatibilityVersion.LEVEL_10);
+        assertThat(file.founding()).isEqualTo(new ClusterIdentityFile.Founding(3, 10));
+        file.write(new FileDisk(), directory);
+        assertThat(path).hasContent(text);
+    }
+
+    @Test
+    void theSwitchToLevelTenRequiresThatLevel() {
+        byte[] entry = new EffectLogEntry.StartLevel10().encode();
+        assertThat(entry).containsExactly(4, 18);
+        assertThat(EntryEnvelope.RequireVersion.in(entry)).isEqualTo(CompatibilityVersion.LEVEL_10);
     }
 
     @Test

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Copies the cluster's minimum required version into one group's own log. The state machine's {@code apply} method may
  * then depend on that version, because it changes at the same log index on all replicas. This class proposes entries
- * that raise a hosted group's required application version, and entries that switch the group to data format version 8
- * or 9. Thread-safe, except for {@link #advance}.
+ * that raise a hosted group's required application version, and entries that switch the group to level 8, 9
+ * or 10. Thread-safe, except for {@link #advance}.
  */
 public final class RequiredVersionProposer {
     private final EffectState state;
@@ -94,11 +94,14 @@ public final class RequiredVersionProposer {
      * no switch is needed.
      */
     private @Nullable EffectLogEntry nextSwitch() {
-        if (!state.isUsed() || state.isNormalizing()) {
+        if (!state.isUsed() || (state.isNormalizing() && logged.get().covers(CompatibilityVersion.LEVEL_10))) {
             return null;
         }
         CompatibilityVersion required = gate.required();
-        if (required.covers(CompatibilityVersion.NORMALIZED_EFFECTS)) {
+        if (required.covers(CompatibilityVersion.LEVEL_10)) {
+            return new EffectLogEntry.StartLevel10();
+        }
+        if (!state.isNormalizing() && required.covers(CompatibilityVersion.NORMALIZED_EFFECTS)) {
             return new EffectLogEntry.StartNormalizing();
         }
         return !state.isRecording() && required.covers(CompatibilityVersion.RECORDED_EFFECTS)

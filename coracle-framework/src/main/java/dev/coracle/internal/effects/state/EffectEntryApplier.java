@@ -158,12 +158,13 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
             } else if (decoded instanceof EffectLogEntry.Digest digest) {
                 compare(digest, entry.index());
             } else if (decoded instanceof EffectLogEntry.StartRecording
-                    || decoded instanceof EffectLogEntry.StartNormalizing) {
+                    || decoded instanceof EffectLogEntry.StartNormalizing
+                    || decoded instanceof EffectLogEntry.StartLevel10) {
                 detector.start();
                 synchronized (state) {
                     state.digests.start(entry.index());
                     state.used = true;
-                    if (decoded instanceof EffectLogEntry.StartNormalizing) {
+                    if (!(decoded instanceof EffectLogEntry.StartRecording)) {
                         state.normalizing = true;
                     }
                 }

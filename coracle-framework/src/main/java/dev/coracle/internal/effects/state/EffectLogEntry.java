@@ -319,6 +319,17 @@ public sealed interface EffectLogEntry {
         }
     }
 
+    /**
+     * Records level 10 in a group's own log, so that no later leader sees a lower level while its host catches up with
+     * the root group. Implies {@link StartNormalizing}.
+     */
+    record StartLevel10() implements EffectLogEntry {
+        @Override
+        public byte[] encode() {
+            return start(18).toByteArray();
+        }
+    }
+
     private static ByteWriter start(int type) {
         return new ByteWriter().int8(EntryEnvelope.EFFECTS).int8(type);
     }
@@ -359,6 +370,7 @@ public sealed interface EffectLogEntry {
             case 15 -> new CloseGap(in.text("group"), PendingEffect.readId(in), DeliveryReceipt.read(in));
             case 16 -> new CloseGroup(in.int64("until"), in.int64("cluster"));
             case 17 -> new StartNormalizing();
+            case 18 -> new StartLevel10();
             default ->
                 throw new MalformedException(
                         "type",

@@ -50,7 +50,8 @@ class EffectFormatsTest {
             new EffectLogEntry.ExpireKeys(8),
             new EffectLogEntry.CloseGap("b", ID, new DeliveryReceipt(ID, 4)),
             new EffectLogEntry.CloseGroup(100, 9),
-            new EffectLogEntry.StartNormalizing());
+            new EffectLogEntry.StartNormalizing(),
+            new EffectLogEntry.StartLevel10());
 
     private interface Parser {
         void parse(byte[] bytes) throws IOException, MalformedException;

@@ -22,7 +22,7 @@ record DeploymentOperations(
         ConditionPoller waiting,
         ReplicaRepairOperations repairs,
         ApplicationUnderTest business) {
-    private static final int NEWEST_LEVEL = 9;
+    private static final int NEWEST_LEVEL = 10;
 
     static final String DIFFERENCE = "other effects than the log records";
     private static final Pattern LAST_DIFFERING = Pattern.compile("(\\d+) " + DIFFERENCE);
