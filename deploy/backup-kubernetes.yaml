@@ -43,6 +43,8 @@ spec:
               env:
                 - {name: MEMBERS, value: "store-0.store:60061,store-1.store:60061,store-2.store:60061"}
                 - {name: FOLDER, value: /backups}
+                # Enable this variable if the store uses TLS.
+                #- {name: CORACLE_TLS_FILE, value: /tls/cluster.pem}
                 # Keeps the JVM's warnings out of the standard output, which carries the backup.
                 - {name: JAVA_TOOL_OPTIONS, value: "-Xlog:all=off:stdout -Xlog:all=warning:stderr"}
               # For S3, add its tool to the image, pipe into `aws s3 cp - s3://BUCKET/unfinished`, and rename with `aws s3 mv`.
@@ -69,6 +71,9 @@ spec:
                 capabilities: {drop: [ALL]}
               volumeMounts:
                 - {name: backups, mountPath: /backups}
+                - {name: tls, mountPath: /tls, readOnly: true}
           volumes:
             - name: backups
               persistentVolumeClaim: {claimName: store-backups}
+            - name: tls
+              secret: {secretName: store-tls, optional: true}

@@ -22,9 +22,7 @@ spec:
   ports:
     - {name: web, port: 8001}
 ---
-# Anyone who can reach the members' port is trusted as a member. For TLS (see SECURITY.md), mount a Secret without
-# subPath, which would hide renewals, and point CORACLE_CACERT, CORACLE_CERT and CORACLE_KEY at its files. The certificate
-# needs CA:FALSE, the names coracle-0.coracle to coracle-2.coracle, and the usages "server auth" and "client auth".
+# Without TLS, anyone who can reach the members' port is trusted as a member.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -95,6 +93,9 @@ spec:
             - name: POD_NAME
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
+            # For TLS, create the Secret and enable this variable before the first start:
+            #   coracle tls init cluster.pem && kubectl create secret generic coracle-tls --from-file=cluster.pem
+            #- {name: CORACLE_TLS_FILE, value: /tls/cluster.pem}
             # With less than 2 GiB or two CPUs, Java may default to the Serial collector, which pauses the process for a whole collection.
             - {name: JAVA_TOOL_OPTIONS, value: "-XX:+UseG1GC"}
           # Only coracle-0 may bootstrap the cluster. If it has lost its volume, it joins the other members instead.
@@ -126,6 +127,11 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /data}
+            # Do not use subPath, which would hide updates of the Secret.
+            - {name: tls, mountPath: /tls, readOnly: true}
+      volumes:
+        - name: tls
+          secret: {secretName: coracle-tls, optional: true}
   volumeClaimTemplates:
     - metadata:
         name: data

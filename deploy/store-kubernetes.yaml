@@ -93,6 +93,9 @@ spec:
             - name: POD
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
+            # For TLS, create the Secret and enable this variable before the first start:
+            #   coracle tls init cluster.pem && kubectl create secret generic store-tls --from-file=cluster.pem
+            #- {name: CORACLE_TLS_FILE, value: /tls/cluster.pem}
             - name: NAMESPACE
               valueFrom:
                 fieldRef: {fieldPath: metadata.namespace}
@@ -130,6 +133,11 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /data}
+            # Do not use subPath, which would hide updates of the Secret.
+            - {name: tls, mountPath: /tls, readOnly: true}
+      volumes:
+        - name: tls
+          secret: {secretName: store-tls, optional: true}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -107,3 +107,4 @@ trust() { keytool -importcert -noprompt -file authority.pem -storepass changeit 
 trust -keystore changeit.jks -storetype JKS
 trust -keystore changeit.p12 -J-Dkeystore.pkcs12.certProtectionAlgorithm=NONE
 rm intermediate.pem signing-host.pem
+for name in old new; do rm -f shared-$name.pem && ../../../../../coracle tls init shared-$name.pem; done

@@ -14,6 +14,7 @@ import dev.coracle.internal.version.RaiseMinimumVersionTask;
 import io.grpc.ChannelCredentials;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -88,6 +89,16 @@ public final class ClusterClient implements AutoCloseable {
         public Builder tls(ChannelCredentials value) {
             credentials = Objects.requireNonNull(value, "tls");
             return this;
+        }
+
+        /**
+         * Enables mutual TLS with the file that all members and clients share, as written by {@code coracle tls init}. The
+         * file is reloaded when it changes.
+         *
+         * @throws IllegalArgumentException if the file cannot be loaded
+         */
+        public Builder tlsFile(Path file) {
+            return tls(TlsFiles.shared(file).channel());
         }
 
         /**

@@ -26,6 +26,7 @@ import dev.coracle.internal.version.RaiseMinimumVersionTask;
 import io.grpc.ChannelCredentials;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -114,6 +115,16 @@ public final class HostClient implements AutoCloseable {
         public Builder tls(ChannelCredentials value) {
             credentials = Objects.requireNonNull(value, "tls");
             return this;
+        }
+
+        /**
+         * Enables mutual TLS with the file that all hosts and clients share, as written by {@code coracle tls init}. The
+         * file is reloaded when it changes.
+         *
+         * @throws IllegalArgumentException if the file cannot be loaded
+         */
+        public Builder tlsFile(Path file) {
+            return tls(TlsFiles.shared(file).channel());
         }
 
         /** Sets the timeout for requests that do not specify their own. Must be positive. The default is 5 seconds. */

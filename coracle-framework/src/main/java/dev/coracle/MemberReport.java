@@ -40,6 +40,7 @@ import java.util.List;
  * @param usage the size and limits of the state; empty if the state machine or the member does not report them
  * @param groups for a host, the counts of its replicas; otherwise {@link GroupCounts#UNKNOWN}. A host's term, leader
  *     and indexes refer to the root group, which stores the list of groups, and not to the application's groups
+ * @param advice recommendations, such as to enable TLS. Unlike warnings, they do not make the cluster unhealthy
  */
 public record MemberReport(
         Member member,
@@ -63,13 +64,65 @@ public record MemberReport(
         Heap heap,
         long sessionBytes,
         List<Usage> usage,
-        GroupCounts groups) {
+        GroupCounts groups,
+        List<String> advice) {
 
     /** Creates a report with unmodifiable copies of the lists. */
     public MemberReport {
         warnings = List.copyOf(warnings);
         transfers = List.copyOf(transfers);
         usage = List.copyOf(usage);
+        advice = List.copyOf(advice);
+    }
+
+    /** Creates a report without advice. */
+    public MemberReport(
+            Member member,
+            String silence,
+            String version,
+            long term,
+            long leader,
+            Duration leaderFor,
+            long commit,
+            long applied,
+            long lastIndex,
+            long snapshotIndex,
+            long usableBytes,
+            List<String> warnings,
+            String unreadyReason,
+            Vitals vitals,
+            int level,
+            int applicationVersion,
+            List<SnapshotTransfer> transfers,
+            int formatLevel,
+            Heap heap,
+            long sessionBytes,
+            List<Usage> usage,
+            GroupCounts groups) {
+        this(
+                member,
+                silence,
+                version,
+                term,
+                leader,
+                leaderFor,
+                commit,
+                applied,
+                lastIndex,
+                snapshotIndex,
+                usableBytes,
+                warnings,
+                unreadyReason,
+                vitals,
+                level,
+                applicationVersion,
+                transfers,
+                formatLevel,
+                heap,
+                sessionBytes,
+                usage,
+                groups,
+                List.of());
     }
 
     /** Creates a report without the counts of a host's Raft groups, which are set to {@link GroupCounts#UNKNOWN}. */

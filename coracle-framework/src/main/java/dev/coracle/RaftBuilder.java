@@ -14,6 +14,7 @@ import dev.coracle.internal.settings.EventPublisherRegistration;
 import dev.coracle.internal.settings.LogEntryToSkip;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.settings.UnusedSettingsDetector;
+import dev.coracle.internal.tls.ReloadableCredentials;
 import dev.coracle.internal.world.PlatformThreadWorkerFactory;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.StorageObserver;
@@ -812,7 +813,13 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * @param channel the credentials for outgoing connections
      */
     public RaftBuilder<C, R, S> tls(ServerCredentials server, ChannelCredentials channel) {
-        settings.serverCredentials = Objects.requireNonNull(server, "server");
+        boolean shared = ReloadableCredentials.isShared(Objects.requireNonNull(server, "server"));
+        if (settings.serverCredentials != null && shared != settings.sharesTlsFile) {
+            throw new IllegalArgumentException(settings.name("tlsFile") + ": cannot be combined with "
+                    + settings.name("tls") + "; remove one of them");
+        }
+        settings.sharesTlsFile = shared;
+        settings.serverCredentials = server;
         settings.channelCredentials = Objects.requireNonNull(channel, "channel");
         return this;
     }
@@ -823,6 +830,16 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      */
     public RaftBuilder<C, R, S> tls(TlsFiles files) {
         return tls(files.server(), files.channel());
+    }
+
+    /**
+     * Enables mutual TLS with the file that all members and clients share, as written by {@code coracle tls init}. The
+     * file is reloaded when it changes. It cannot be combined with {@code tls} or {@link #certificateRoles}.
+     *
+     * @throws IllegalArgumentException if the file cannot be loaded
+     */
+    public RaftBuilder<C, R, S> tlsFile(Path file) {
+        return tls(TlsFiles.shared(file));
     }
 
     /**

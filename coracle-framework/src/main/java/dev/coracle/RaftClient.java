@@ -23,6 +23,7 @@ import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.version.CommandVersionGate;
 import dev.coracle.node.transport.ByteBudget;
 import io.grpc.ChannelCredentials;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -134,6 +135,16 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         public Builder<C, R> tls(ChannelCredentials value) {
             credentials = Objects.requireNonNull(value, "tls");
             return this;
+        }
+
+        /**
+         * Enables mutual TLS with the file that all members and clients share, as written by {@code coracle tls init}. The
+         * file is reloaded when it changes.
+         *
+         * @throws IllegalArgumentException if the file cannot be loaded
+         */
+        public Builder<C, R> tlsFile(Path file) {
+            return tls(TlsFiles.shared(file).channel());
         }
 
         /** Sets the timeout for requests that do not specify their own. Must be positive. The default is 5 seconds. */

@@ -419,6 +419,17 @@ public final class RaftHostBuilder {
     }
 
     /**
+     * Enables mutual TLS with the file that all hosts and clients share, as written by {@code coracle tls init}. The
+     * file is reloaded when it changes. It cannot be combined with {@code tls} or {@link #certificateRoles}.
+     *
+     * @throws IllegalArgumentException if the file cannot be loaded
+     */
+    public RaftHostBuilder tlsFile(Path file) {
+        root.tlsFile(file);
+        return this;
+    }
+
+    /**
      * Sets whether TLS peers are authorized by the role in their certificate. See {@link RaftBuilder#certificateRoles}.
      */
     public RaftHostBuilder certificateRoles(boolean value) {

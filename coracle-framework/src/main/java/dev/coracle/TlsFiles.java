@@ -52,6 +52,24 @@ public final class TlsFiles {
         return builder(authorities).certificate(certificate, key).read();
     }
 
+    /**
+     * Loads a TLS file that all members and clients of a cluster share, as written by {@code coracle tls init}. This
+     * process uses the file's first key. It trusts only the file's certificates, at any address, so everyone who has
+     * the file has full access.
+     *
+     * @throws IllegalArgumentException if the file cannot be read, or has no private key with a matching certificate
+     */
+    public static TlsFiles shared(Path file) {
+        try {
+            return new TlsFiles(new CredentialFiles(Objects.requireNonNull(file, "tlsFile")), false);
+        } catch (IOException | IllegalArgumentException e) {
+            throw new IllegalArgumentException(
+                    "tlsFile: " + e.getMessage()
+                            + ". Use the cluster's file, or create one for a new cluster with `coracle tls init FILE`",
+                    e);
+        }
+    }
+
     /** Returns a builder for TLS credentials that trust the CA certificates in the given file. */
     public static Builder builder(Path authorities) {
         return new Builder(Objects.requireNonNull(authorities, "authorities"));

@@ -271,6 +271,74 @@ class TlsConnectionsTest {
         assertThat(logged).noneMatch(line -> line.contains(address + ": disconnected"));
     }
 
+    @Test
+    void aSharedFileAdmitsOnlyItsHolders() throws Exception {
+        Path file = fixture("shared-old.pem");
+        var raft = open(member().raftAddress("127.0.0.2:0").tlsFile(file).start());
+        assertThat(failure(caller(TlsFiles.shared(file).channel()), raft)).isEmpty();
+        assertThat(raft.status().warnings()).isEmpty();
+
+        String unknown = "is not in this process's TLS file";
+        Path trusting = write(directory.resolve("both"), "shared-new", "shared-old");
+        assertRefused(raft, TlsFiles.shared(trusting).channel(), "it refused our certificate", unknown);
+        assertThat(failure(caller(TlsFiles.shared(fixture("shared-new.pem")).channel()), raft))
+                .contains(unknown);
+        assertThat(closingLine()).contains("refused our certificate");
+        assertRefused(raft, null, "", "it does not use TLS");
+    }
+
+    @Test
+    void aSharedFileDoesNotTrustCertificatesThatItsCertificatesHaveSigned() throws Exception {
+        Path file = write(directory.resolve("file"), "shared-old", "authority");
+        var raft = open(member().tlsFile(file).start());
+        assertRefused(raft, tls("member", file).channel(), "it refused our certificate", "CN=member is not in");
+    }
+
+    @Test
+    void aSharedFileExcludesRolesAndOtherCredentials() {
+        Path file = fixture("shared-old.pem");
+        assertThatThrownBy(() -> member().tlsFile(file).certificateRoles(true).start())
+                .hasMessageContaining("certificateRoles: true cannot be combined with tlsFile");
+        assertThatThrownBy(() -> member().tlsFile(file).tls(tls("member")))
+                .hasMessageStartingWith("tlsFile: cannot be combined with tls");
+        assertThatThrownBy(() -> member().tlsFile(fixture("member.pem")))
+                .hasMessageContainingAll("tlsFile: ", "member.pem", "no private key", "coracle tls init");
+    }
+
+    @Test
+    void replacingTheSharedFileCostsNoWriteAndNoElection() throws Exception {
+        List<Path> paths = new ArrayList<>();
+        for (int i = 0; i < 4; i++) {
+            paths.add(write(directory.resolve("file" + i), "shared-old"));
+        }
+        List<TlsFiles> files = paths.stream().map(TlsFiles::shared).toList();
+        var leader = open(member().electionTicks(50).tls(files.get(0)).start());
+        String address = leader.raftAddress();
+        List<Proposer<String, Long>> writers = List.of(
+                open(member().electionTicks(50).tls(files.get(1)).join(address).start()),
+                open(member().electionTicks(50).tls(files.get(2)).join(address).start()),
+                open(RaftClient.builder(Codec.utf8(), Codec.int64())
+                        .addresses(address)
+                        .tls(files.get(3).channel())
+                        .requestTimeout(Cluster.PATIENCE)
+                        .open()));
+        long term = leader.status().term();
+        Caller outdated = caller(TlsFiles.shared(fixture("shared-old.pem")).channel());
+        assertThat(failure(outdated, leader)).isEmpty();
+
+        for (String content : List.of("shared-old shared-new", "shared-new shared-old", "shared-new")) {
+            for (int i : List.of(3, 2, 0, 1)) {
+                write(paths.get(i), content.split(" "));
+                writeDuring(writers, files.get(i)::refresh);
+            }
+        }
+
+        assertThat(leader.status().term()).isEqualTo(term);
+        assertThat(failure(outdated, leader)).isNotEmpty();
+        assertThat(failure(caller(TlsFiles.shared(fixture("shared-new.pem")).channel()), leader))
+                .isEmpty();
+    }
+
     /** Runs a step while writes are under way, and writes on afterwards. Throws if a write fails. */
     private static void writeDuring(List<Proposer<String, Long>> writers, Runnable step) {
         CompletableFuture<Boolean> done = new CompletableFuture<>();

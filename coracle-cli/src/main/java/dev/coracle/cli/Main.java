@@ -38,6 +38,7 @@ public final class Main {
         COMMANDS.put("locks", LocksCommand::new);
         COMMANDS.put("entities", EntitiesCommand::new);
         COMMANDS.put("cluster", ClusterCommand::new);
+        COMMANDS.put("tls", TlsCommand::new);
         COMMANDS.put(
                 "describe",
                 () -> new DescribeCommand(MemstoreCommand.inspector().or(ClusterKind.STORE, StoreInspector.create())));

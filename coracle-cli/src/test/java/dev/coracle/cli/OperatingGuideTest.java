@@ -94,7 +94,7 @@ class OperatingGuideTest {
     }
 
     private void startAClusterWithTls() throws Exception {
-        open("tls");
+        open("certificates");
         follow("openssl req .* authority.pem", "");
         follow("openssl req .* member.pem", "");
         follow("openssl req .* client.pem", "");
@@ -109,7 +109,7 @@ class OperatingGuideTest {
         followStatus();
         follow("curl .*/health/ready", ".+");
 
-        open("tls");
+        open("certificates");
         follow("./coracle cluster members .* client.key", "1 .*\n2 .*\n3 .*");
         follow("./coracle locks .* client.key", ".*");
         follow("./coracle cluster status .* administrator.key", "NODE .* leader for .*");

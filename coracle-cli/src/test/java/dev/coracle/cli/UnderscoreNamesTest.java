@@ -73,6 +73,13 @@ class UnderscoreNamesTest {
                         .hasMessageContaining("CN=shop_store_1 does not name the host shop_store_2");
             }
         }
+        Path file = Path.of("cluster.pem");
+        TlsFileGenerator.create(file);
+        TlsFiles shared = TlsFiles.shared(file);
+        try (Store member = start(shared);
+                Store client = connect(shared, member.member().orElseThrow().raftAddress())) {
+            assertThat(client.counter("n").add(1)).isEqualTo(1);
+        }
     }
 
     private static Store start(TlsFiles tls, String... join) throws Exception {

@@ -79,6 +79,10 @@ final class MembershipCommands {
                 out.println(toJson(reports, problems));
             } else {
                 print(reports, problems, out);
+                reports.stream()
+                        .flatMap(report -> report.advice().stream())
+                        .distinct()
+                        .forEach(advice -> out.println("advice: " + GroupStatusFormatter.visible(advice)));
                 if (problems.isEmpty() && ClusterStatusFormatter.areHosts(reports)) {
                     printZoneAdvice(out);
                 }
@@ -138,6 +142,7 @@ final class MembershipCommands {
                     .put("snapshotIndex", report.snapshotIndex())
                     .put("usableBytes", report.usableBytes());
             member.put("unreadyReason", report.unreadyReason());
+            report.advice().forEach(member.putArray("advice")::add);
             GroupCounts groups = report.groups();
             if (groups.isKnown()) {
                 member.putObject("groups")

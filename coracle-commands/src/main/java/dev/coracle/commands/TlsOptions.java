@@ -12,6 +12,12 @@ import picocli.CommandLine.Option;
 /** The command-line options for connecting to members that use TLS. The options are named after those of etcdctl. */
 final class TlsOptions {
     @Option(
+            names = "--tls-file",
+            paramLabel = "FILE",
+            description = "The cluster's shared TLS file, from `coracle tls init`.")
+    private @Nullable Path sharedFile;
+
+    @Option(
             names = "--cacert",
             paramLabel = "FILE",
             description = "For TLS: the CA certificates that signed the members' certificates.")
@@ -34,12 +40,24 @@ final class TlsOptions {
     private @Nullable Path passwordFile;
 
     /**
-     * Reads the TLS files and returns the channel credentials, which are plaintext if {@code --cacert} is not given.
+     * Reads the TLS files and returns the channel credentials, which are plaintext if no file is given.
      *
      * @throws IllegalArgumentException if an option requires another one that is missing, or names a file that is
      *     missing or unreadable
      */
     ChannelCredentials credentials() throws IOException {
+        if (sharedFile != null) {
+            if (authorities != null || certificate != null || key != null) {
+                throw new IllegalArgumentException(
+                        "--tls-file: cannot be combined with --cacert, --cert or --key; remove one of them");
+            }
+            try {
+                return TlsFiles.shared(sharedFile).channel();
+            } catch (IllegalArgumentException e) {
+                throw new IllegalArgumentException(
+                        String.valueOf(e.getMessage()).replaceFirst("^tlsFile", "--tls-file"), e);
+            }
+        }
         if (authorities == null) {
             if (certificate != null || key != null) {
                 throw new IllegalArgumentException("--cert and --key need --cacert: without it no TLS is used");

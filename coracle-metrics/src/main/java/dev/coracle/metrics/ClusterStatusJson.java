@@ -33,6 +33,10 @@ final class ClusterStatusJson {
         LoadAndEventHistory.Load load = history.load();
         List<SnapshotTransfer> transfers =
                 reports.stream().flatMap(report -> report.transfers().stream()).toList();
+        List<String> advice = reports.stream()
+                .flatMap(report -> report.advice().stream())
+                .distinct()
+                .toList();
         return "{\"self\":" + quoted(Long.toUnsignedString(self))
                 + ",\"cluster\":" + quoted(cluster)
                 + ",\"readOnly\":" + readOnly
@@ -40,6 +44,7 @@ final class ClusterStatusJson {
                 + verdict(hosts == null ? health.verdict() : hosts.verdict(reports))
                 + ",\"members\":" + array(reports, report -> member(report, health))
                 + ",\"problems\":" + array(MemberReport.problems(reports), ClusterStatusJson::quoted)
+                + ",\"advice\":" + array(advice, ClusterStatusJson::quoted)
                 + ",\"transfers\":" + array(transfers, ClusterStatusJson::transfer)
                 + ",\"store\":" + store
                 + ",\"groups\":" + (hosts == null ? "null" : GroupStatusJson.of(hosts.own))

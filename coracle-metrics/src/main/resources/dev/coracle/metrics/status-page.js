@@ -116,6 +116,7 @@ function render() {
   document.title = `${verdict.headline} · ${data?.cluster ?? 'Coracle'}`;
   if (!data) return;
 
+  setRows(find('#advice'), '#problem', data.advice ?? [], (_, i) => i, setValue);
   setText(find('#cluster'), data.cluster);
   setText(find('#age'), `As seen by node ${data.self}, ${duration((Date.now() - dataTime) / 1000)} ago`);
   find('main').hidden = false;

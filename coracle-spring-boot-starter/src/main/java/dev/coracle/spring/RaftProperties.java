@@ -80,7 +80,8 @@ import org.springframework.util.unit.DataSize;
  *     Must be the same on all members.
  * @param certificateRoles Whether to restrict each peer to the role in its certificate: member, client or
  *     administrator.
- * @param ssl Mutual TLS for the connections between members. Without it, the traffic is not encrypted.
+ * @param tlsFile The TLS file that all members and clients share, as written by "coracle tls init".
+ * @param ssl Mutual TLS with your own certificate authority, as an alternative to the TLS file.
  * @param client Settings of a client, for an application that is not a member.
  */
 @ConfigurationProperties(RaftProperties.PREFIX)
@@ -125,6 +126,7 @@ record RaftProperties(
         @Nullable String acceptCodecShape,
         @Nullable List<String> skipEntry,
         @DefaultValue("false") boolean certificateRoles,
+        @Nullable Path tlsFile,
         @Nullable Ssl ssl,
         @Nullable Client client) {
     static final String PREFIX = "coracle";
@@ -168,6 +170,10 @@ record RaftProperties(
     @Nullable
     String sslBundle() {
         return ssl == null ? null : ssl.bundle();
+    }
+
+    boolean hasTls() {
+        return tlsFile != null || sslBundle() != null;
     }
 
     /**

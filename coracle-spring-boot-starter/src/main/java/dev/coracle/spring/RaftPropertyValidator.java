@@ -127,7 +127,8 @@ final class RaftPropertyValidator {
                 new Critical("clusterName", given.clusterName() != null, ""),
                 new Critical("dialect", given.dialect() != null, ""),
                 new Critical("requireData", given.requireData(), ""),
-                new Critical("ssl", given.sslBundle() != null, "(ssl|tls).*"),
+                new Critical("tlsFile", given.hasTls(), "tls|(ssl|tls)(file|path|pem).*"),
+                new Critical("ssl", given.hasTls(), "(ssl|tls).*"),
                 new Critical("certificateRoles", given.certificateRoles(), "certroles"));
     }
 

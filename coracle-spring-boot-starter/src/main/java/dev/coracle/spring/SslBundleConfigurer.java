@@ -4,7 +4,12 @@ import dev.coracle.HostClient;
 import dev.coracle.RaftBuilder;
 import dev.coracle.RaftClient;
 import dev.coracle.RaftHostBuilder;
+import dev.coracle.TlsFiles;
 import dev.coracle.TlsManagers;
+import io.grpc.ChannelCredentials;
+import io.grpc.ServerCredentials;
+import java.nio.file.Path;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.LoggerFactory;
@@ -13,47 +18,55 @@ import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.ssl.SslManagerBundle;
 import org.springframework.util.ClassUtils;
 
-/** Configures mutual TLS from a Spring SSL bundle. */
+/** Configures mutual TLS from the shared TLS file or a Spring SSL bundle, if the properties name one. */
 final class SslBundleConfigurer {
     private SslBundleConfigurer() {}
 
-    /** Configures TLS on a member's builder, if the properties name an SSL bundle. */
     static void secure(
             RaftBuilder<?, ?, ?> member,
             ConfigurableRaftGroup group,
             RaftProperties properties,
             Supplier<SslBundles> bundles) {
-        RaftProperties.set(properties.sslBundle(), name -> {
-            TlsManagers tls = of(group, name, bundles.get());
-            member.tls(tls.server(), tls.channel());
-        });
+        configure(group, properties, bundles, member::tls);
     }
 
-    /** Configures TLS on a host's builder, if the properties name an SSL bundle. */
     static void secure(RaftHostBuilder host, RaftProperties properties, Supplier<SslBundles> bundles) {
-        RaftProperties.set(properties.sslBundle(), name -> {
-            TlsManagers tls = of(ConfigurableRaftGroup.APPLICATION, name, bundles.get());
-            host.tls(tls.server(), tls.channel());
-        });
+        configure(ConfigurableRaftGroup.APPLICATION, properties, bundles, host::tls);
     }
 
-    /** Configures TLS on a host client's builder, if the properties name an SSL bundle. */
     static void secure(HostClient.Builder client, RaftProperties properties, Supplier<SslBundles> bundles) {
-        RaftProperties.set(
-                properties.sslBundle(),
-                name -> client.tls(of(ConfigurableRaftGroup.APPLICATION, name, bundles.get())
-                        .channel()));
+        configure(ConfigurableRaftGroup.APPLICATION, properties, bundles, (server, channel) -> client.tls(channel));
     }
 
-    /** Configures TLS on a client's builder, if the properties name an SSL bundle. */
     static void secure(
             RaftClient.Builder<?, ?> client,
             ConfigurableRaftGroup group,
             RaftProperties properties,
             Supplier<SslBundles> bundles) {
-        RaftProperties.set(
-                properties.sslBundle(),
-                name -> client.tls(of(group, name, bundles.get()).channel()));
+        configure(group, properties, bundles, (server, channel) -> client.tls(channel));
+    }
+
+    private static void configure(
+            ConfigurableRaftGroup group,
+            RaftProperties properties,
+            Supplier<SslBundles> bundles,
+            BiConsumer<ServerCredentials, ChannelCredentials> target) {
+        Path file = properties.tlsFile();
+        String bundle = properties.sslBundle();
+        if (file != null && bundle != null) {
+            throw new IllegalArgumentException(group.nameOf("tlsFile") + ": " + file + " cannot be combined with "
+                    + group.nameOf(RaftProperties.Ssl.BUNDLE) + "; remove one of them");
+        } else if (file != null) {
+            try {
+                TlsFiles tls = TlsFiles.shared(file);
+                target.accept(tls.server(), tls.channel());
+            } catch (IllegalArgumentException e) {
+                throw group.renamed(e);
+            }
+        } else if (bundle != null) {
+            TlsManagers tls = of(group, bundle, bundles.get());
+            target.accept(tls.server(), tls.channel());
+        }
     }
 
     /**

@@ -67,12 +67,13 @@ final class StorePropertyValidator {
                 checkApart(store, application);
             }
         }
-        if (application != null && application.sslBundle() != null && store.sslBundle() == null) {
+        if (application != null && application.hasTls() && !store.hasTls()) {
+            String setting = application.tlsFile() == null ? RaftProperties.Ssl.BUNDLE : "tlsFile";
             LoggerFactory.getLogger(StorePropertyValidator.class)
                     .warn(
                             "the store uses no TLS: {} does not apply to it; set {}",
-                            ConfigurableRaftGroup.APPLICATION.nameOf(RaftProperties.Ssl.BUNDLE),
-                            ConfigurableRaftGroup.STORE.nameOf(RaftProperties.Ssl.BUNDLE));
+                            ConfigurableRaftGroup.APPLICATION.nameOf(setting),
+                            ConfigurableRaftGroup.STORE.nameOf(setting));
         }
     }
 

@@ -20,7 +20,14 @@ import org.springframework.core.env.Environment;
 record UnusedPropertyDetector(
         AutoConfiguredComponents parts, ConfigurableListableBeanFactory beans, Environment environment) {
     private static final Set<String> OF_CLIENT = Set.of(
-            "client", "ssl", "clusterName", "applicationName", "requestTimeout", "maxEntryBytes", "maxPendingBytes");
+            "client",
+            "ssl",
+            "tlsFile",
+            "clusterName",
+            "applicationName",
+            "requestTimeout",
+            "maxEntryBytes",
+            "maxPendingBytes");
 
     /**
      * The names of the properties that affect only the application's state machine bean, and not the rest of the host;
@@ -131,6 +138,14 @@ record UnusedPropertyDetector(
 
     private String ofStore(String setting) {
         if (!parts.store()) {
+            if ((setting.equals("ssl") || setting.equals("tlsFile"))
+                    && (parts.host() || parts.member())
+                    && !beans.getBean(RaftProperties.class).hasTls()) {
+                return " without a store, so the Raft port is open without TLS. Set "
+                        + ConfigurableRaftGroup.APPLICATION.nameOf(
+                                setting.equals("ssl") ? RaftProperties.Ssl.BUNDLE : setting)
+                        + " instead";
+            }
             return ": the starter opens no store. That needs the dependency coracle-store, and no Store bean";
         }
         if (setting.equals("applicationName") || setting.equals("acceptCodecShape")) {

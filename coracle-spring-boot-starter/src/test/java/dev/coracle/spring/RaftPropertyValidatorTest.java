@@ -35,6 +35,8 @@ class RaftPropertyValidatorTest {
                 "ssl.enabled=true",
                 "ssl-bundle=a",
                 "tls.bundle=a",
+                "tls.file=a",
+                "tls-files=a",
                 "certificate-role=true",
                 "certificate-roles=",
                 "require-data=maybe",

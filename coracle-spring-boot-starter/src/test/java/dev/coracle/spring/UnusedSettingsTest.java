@@ -2,8 +2,10 @@ package dev.coracle.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.ClusterClient;
 import dev.coracle.Codec;
 import dev.coracle.GroupType;
+import dev.coracle.MemberReport;
 import dev.coracle.Raft;
 import dev.coracle.RaftClient;
 import dev.coracle.RaftHost;
@@ -13,8 +15,10 @@ import dev.coracle.RequestObserver;
 import dev.coracle.effects.Publisher;
 import dev.coracle.effects.Topic;
 import dev.coracle.node.StorageObserver;
+import dev.coracle.testsupport.Ports;
 import java.lang.reflect.Field;
 import java.lang.reflect.RecordComponent;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,6 +33,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.annotation.Bean;
@@ -55,7 +60,7 @@ class UnusedSettingsTest {
             max-snapshot-transfers=7 snapshot-bytes-per-second=7MB segment-bytes=7MB max-entry-bytes=7MB max-pending-bytes=7MB
             daemon-threads=false older-members=true application-version=7 effects-since=7 max-effect-bytes=7MB keep-keys=7h
             accept-codec-shape=shape-1a2b3c4d skip-entry=7:7 certificate-roles=true ssl.bundle=missing
-            client.repeat-lost-queries=false""".split("\\s+"));
+            tls-file=missing client.repeat-lost-queries=false""".split("\\s+"));
 
     private static final List<String> OTHER_VALUES = List.of(
             "host.shards.missing=2",
@@ -330,6 +335,41 @@ class UnusedSettingsTest {
                             .filteredOn(line -> line.contains("adresses"))
                             .hasSize(1);
                 });
+    }
+
+    @Test
+    @Tag("slow")
+    void theStoresTlsPropertyWithoutAStoreWarnsThatThePortIsOpen() {
+        Shape.TYPES_ON_HOST
+                .application()
+                .withClassLoader(new FilteredClassLoader("dev.coracle.store"))
+                .withPropertyValues("coracle.store.ssl.bundle=cluster")
+                .run(context -> assertThat(warnings.lines.toString())
+                        .contains("the Raft port is open without TLS. Set coracle.ssl.bundle instead"));
+    }
+
+    @ParameterizedTest
+    @Tag("slow")
+    @CsvSource({"MEMBER", "TYPES_ON_HOST"})
+    void theTlsFileSecuresThePort(Shape shape) {
+        Path file = Path.of("../coracle-framework/src/test/resources/tls/shared-old.pem");
+        String address = Ports.address();
+        var application =
+                shape.application().withPropertyValues("coracle.tls-file=" + file, "coracle.raft-address=" + address);
+        application.run(context -> {
+            assertThat(context).hasNotFailed();
+            try (ClusterClient client =
+                    ClusterClient.builder().addresses(address).tlsFile(file).open()) {
+                assertThat(client.status().join()).singleElement().matches(MemberReport::isAnswered);
+            }
+        });
+        for (String other : List.of("coracle.ssl.bundle", "coracle.certificate-roles")) {
+            application
+                    .withPropertyValues(other + "=true")
+                    .run(context -> assertThat(context)
+                            .getFailure()
+                            .hasMessageContainingAll(other, "cannot be combined", "coracle.tls-file"));
+        }
     }
 
     @Test

@@ -80,6 +80,11 @@ public interface ProcessWideServices {
 
     List<String> certificateWarnings();
 
+    /** Returns recommendations for the operator, which do not count as warnings. */
+    default List<String> advice() {
+        return List.of();
+    }
+
     /** Returns the other groups that this member's process runs. Not called before {@link RaftMemberComponents#prepare}. */
     default HostedGroupsStatus hostedGroups() {
         return HostedGroupsStatus.NONE;

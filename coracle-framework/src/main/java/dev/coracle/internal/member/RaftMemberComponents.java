@@ -320,6 +320,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
                         effects::warnings,
                         rules.detector()::warnings,
                         machineStatus::warnings),
+                context::advice,
                 () -> Stream.concat(machineStatus.usage().stream(), effects.usage().stream())
                         .toList(),
                 context::hostedGroups,

@@ -58,6 +58,7 @@ import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.internal.status.HostedGroupsStatus;
 import dev.coracle.internal.tls.CertificateRoles;
 import dev.coracle.internal.tls.MemberCertificateChecker;
+import dev.coracle.internal.tls.OpenPortDetector;
 import dev.coracle.internal.version.CheckpointFormatActivator;
 import dev.coracle.internal.version.ClusterMinimumVersionRaiser;
 import dev.coracle.internal.version.DataDirectoryDowngradeGuard;
@@ -92,6 +93,7 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
     private final MultiGroupStartupHooks hosting;
     private final DataDirectory directory;
     private final MemberCertificateChecker certificate;
+    private final List<String> advice;
     private final MemberLifecycle lifecycle;
     private final World.Worker worker;
     private final RetryAndDeadlineScheduler timer;
@@ -207,6 +209,8 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
         this.hosting = hosting;
         this.directory = directory;
         this.certificate = certificate;
+        advice = OpenPortDetector.check(settings, world);
+
         lifecycle = resources.lifecycle;
         worker = resources.worker;
         timer = resources.timer;
@@ -511,6 +515,11 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
         @Override
         public List<String> certificateWarnings() {
             return certificate.warnings();
+        }
+
+        @Override
+        public List<String> advice() {
+            return advice;
         }
 
         @Override

@@ -256,6 +256,9 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
 
     public @Nullable ChannelCredentials channelCredentials;
 
+    /** Whether the credentials come from a shared TLS file. */
+    public boolean sharesTlsFile;
+
     public boolean certificateRoles;
     public OverriddenBuilderSettingsTracker storeOverrides = OverriddenBuilderSettingsTracker.NONE;
 
@@ -449,6 +452,12 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
                 "certificateRoles",
                 true,
                 "must be given with " + name("tls") + ": certificates are only presented over TLS");
+        require(
+                !certificateRoles || !sharesTlsFile,
+                "certificateRoles",
+                true,
+                "cannot be combined with " + name("tlsFile")
+                        + ", because everyone with that file has full access; roles need a certificate authority");
         require(replaces == 0 || mode instanceof Mode.Join, "replaces", replaces, "must be given with " + name("join"));
         require(!learner || mode instanceof Mode.Join, "learner", true, "must be given with " + name("join"));
         if (mode instanceof Mode.Founders) {

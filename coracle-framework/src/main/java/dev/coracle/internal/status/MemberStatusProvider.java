@@ -34,6 +34,7 @@ public final class MemberStatusProvider {
     private final MemberEventCounters counters;
     private final SnapshotTransferTracker transfers;
     private final List<Supplier<List<String>>> warnings;
+    private final Supplier<List<String>> advice;
     private final Supplier<List<Usage>> usage;
     private final Supplier<HostedGroupsStatus> groups;
     private final BooleanSupplier lacksVote;
@@ -57,6 +58,7 @@ public final class MemberStatusProvider {
             MemberEventCounters counters,
             SnapshotTransferTracker transfers,
             List<Supplier<List<String>>> warnings,
+            Supplier<List<String>> advice,
             Supplier<List<Usage>> usage,
             Supplier<HostedGroupsStatus> groups,
             BooleanSupplier lacksVote,
@@ -72,6 +74,7 @@ public final class MemberStatusProvider {
         this.counters = counters;
         this.transfers = transfers;
         this.warnings = warnings;
+        this.advice = advice;
         this.usage = usage;
         this.groups = groups;
         this.lacksVote = lacksVote;
@@ -144,7 +147,8 @@ public final class MemberStatusProvider {
                 heap,
                 sessionBytes.getAsLong(),
                 Stream.concat(usage().stream(), groups.get().usage().stream()).toList(),
-                groups.get().counts());
+                groups.get().counts(),
+                advice.get());
     }
 
     /** Returns the size of this member's state relative to its limits. Does not block. */

@@ -93,7 +93,8 @@ public final class MemberStatusRpc {
             Heap heap,
             long sessionBytes,
             List<Usage> usage,
-            GroupCounts groups) {
+            GroupCounts groups,
+            List<String> advice) {
         return new MemberReport(
                 member,
                 "",
@@ -116,7 +117,8 @@ public final class MemberStatusRpc {
                 heap,
                 sessionBytes,
                 usage,
-                groups);
+                groups,
+                advice);
     }
 
     /** Encodes a status report. Omits which member the report describes, because the requester already knows that. */
@@ -166,6 +168,8 @@ public final class MemberStatusRpc {
                 .int32(groups.leaderless())
                 .int32(groups.stopped())
                 .int32(groups.behind());
+        out.int32(report.advice().size());
+        report.advice().forEach(out::text);
         return out.toByteArray();
     }
 
@@ -224,6 +228,10 @@ public final class MemberStatusRpc {
                         in.int32("stopped"),
                         in.int32("behind"))
                 : GroupCounts.UNKNOWN;
+        List<String> advice = new ArrayList<>();
+        for (int i = in.hasMore() ? in.count("advice", Integer.BYTES) : 0; i > 0; i--) {
+            advice.add(in.text("advice"));
+        }
         return new MemberReport(
                 member,
                 "",
@@ -246,6 +254,7 @@ public final class MemberStatusRpc {
                 heap,
                 sessionBytes,
                 usage,
-                groups);
+                groups,
+                advice);
     }
 }

@@ -37,6 +37,7 @@ public final class CredentialFiles {
     private final Path authorities;
     private final @Nullable Path passwordFile;
     private final String password;
+    private final boolean shared;
 
     /** The modification time, size and identity of each file at the last successful read. */
     private List<String> stamps = List.of();
@@ -59,6 +60,22 @@ public final class CredentialFiles {
             Path authorities,
             @Nullable Path passwordFile,
             String password) {
+        this(certificate, key, authorities, passwordFile, password, false);
+    }
+
+    /** Creates a loader for a shared TLS file, which has this process's key and all the certificates that it trusts. */
+    public CredentialFiles(Path sharedFile) {
+        this(sharedFile, null, sharedFile, null, "", true);
+    }
+
+    private CredentialFiles(
+            @Nullable Path certificate,
+            @Nullable Path key,
+            Path authorities,
+            @Nullable Path passwordFile,
+            String password,
+            boolean shared) {
+        this.shared = shared;
         this.certificate = certificate;
         this.key = key;
         this.authorities = authorities;
@@ -146,6 +163,9 @@ public final class CredentialFiles {
 
     private X509ExtendedTrustManager trust(String secret, boolean reloading) throws IOException {
         KeyAndCertificateFile file = parse(authorities, secret, reloading);
+        if (shared) {
+            return new PinnedTrustManager(file.certificates());
+        }
         try {
             KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
             store.load(null, null);

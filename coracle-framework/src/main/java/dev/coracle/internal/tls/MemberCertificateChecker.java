@@ -40,6 +40,7 @@ public final class MemberCertificateChecker {
     private final GrpcCredentialsInspector server;
     private final GrpcCredentialsInspector client;
     private final boolean encrypted;
+    private final boolean shared;
     private final boolean roles;
     private final Clock clock;
 
@@ -58,6 +59,7 @@ public final class MemberCertificateChecker {
         this.clock = clock;
         client = GrpcCredentialsInspector.of(channel);
         encrypted = server != null;
+        shared = ReloadableCredentials.isShared(server);
         if (encrypted) {
             check(0, "");
         }
@@ -87,7 +89,8 @@ public final class MemberCertificateChecker {
         if (!served.isEmpty()) {
             X509Certificate own = served.get(0);
             checkUsage(own, SERVER_AUTH, "serverAuth", found);
-            if (!address.isEmpty()
+            if (!shared
+                    && !address.isEmpty()
                     && !HostNameMatcher.serves(
                             own, HostPort.parse(address, "address").host())) {
                 found.add(CertificateChains.describe(own) + " does not name the host of " + address

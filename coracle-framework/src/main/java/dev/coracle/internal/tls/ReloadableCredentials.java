@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,6 +52,16 @@ public final class ReloadableCredentials {
         this.trust = trust;
         this.clock = clock;
         offeredKeys = keys;
+    }
+
+    /** Returns whether gRPC credentials were loaded from a shared TLS file. */
+    public static boolean isShared(@Nullable ServerCredentials credentials) {
+        ReloadableCredentials source = GrpcCredentialsInspector.of(credentials).reloadable();
+        return source != null && source.isShared();
+    }
+
+    boolean isShared() {
+        return trust instanceof PinnedTrustManager;
     }
 
     void beforeUse(Runnable action) {

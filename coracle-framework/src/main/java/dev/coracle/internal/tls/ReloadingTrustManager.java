@@ -73,6 +73,9 @@ final class ReloadingTrustManager extends X509ExtendedTrustManager implements Re
                     ? CertificateRoles.forbiddenSigner(List.of(chain), credentials::authorities)
                     : Optional.empty();
         } catch (CertificateException e) {
+            if (credentials.isShared()) {
+                throw e;
+            }
             List<X509Certificate> authorities = credentials.authorities();
             List<X509Certificate> path = CertificateChains.path(List.of(chain), authorities);
             refusal = CertificateChains.missingAuthority(path, authorities)
@@ -90,6 +93,11 @@ final class ReloadingTrustManager extends X509ExtendedTrustManager implements Re
     @Override
     public X509Certificate[] getAcceptedIssuers() {
         return credentials.trust().getAcceptedIssuers();
+    }
+
+    @Override
+    public boolean verifiesHostNames() {
+        return !credentials.isShared();
     }
 
     @Override

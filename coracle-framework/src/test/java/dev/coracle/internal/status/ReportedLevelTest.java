@@ -32,13 +32,14 @@ class ReportedLevelTest {
     }
 
     @Test
-    void aHostsGroupsFollowTheUsage() throws Exception {
+    void aHostsGroupsAndAdviceFollowTheUsage() throws Exception {
         String heap = "0000000000000001" + "00" + "0000000000000000";
         String reply = BEFORE_VERSION + "00000003" + "00000007" + "00000000" + "0000000500" + heap + "0000000000000000"
-                + "00000000" + "000000090000000300000001000000020000000400000005";
+                + "00000000" + "000000090000000300000001000000020000000400000005" + "00000001" + "0000000178";
         MemberReport report =
                 MemberStatusRpc.decode(Member.voter(1, "host:1"), HexFormat.of().parseHex(reply + "ff"));
         assertThat(report.groups()).isEqualTo(new GroupCounts(9, 3, 1, 2, 4, 5));
+        assertThat(report.advice()).containsExactly("x");
         assertThat(HexFormat.of().formatHex(MemberStatusRpc.encode(report))).isEqualTo(reply);
     }
 }

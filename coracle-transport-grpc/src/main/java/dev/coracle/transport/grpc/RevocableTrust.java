@@ -23,4 +23,9 @@ public interface RevocableTrust extends X509TrustManager {
      * this method for every send, so it must be fast.
      */
     long signerChanges();
+
+    /** Returns whether a server's certificate must contain the server's host name. The default is true. */
+    default boolean verifiesHostNames() {
+        return true;
+    }
 }

@@ -170,6 +170,12 @@ public abstract class MemberOptions {
     @Option(names = "--learner", description = "With --peer-addr: joins as a learner, which does not vote.")
     private boolean learner;
 
+    @Option(
+            names = "--tls-file",
+            paramLabel = "FILE",
+            description = "Enables mutual TLS with the cluster's shared file, from `coracle tls init`.")
+    private @Nullable Path tlsFile;
+
     /** A member's TLS certificate options. Their names match those of etcdctl and of Coracle's other commands. */
     private static final class Certificates {
         @Option(
@@ -235,7 +241,7 @@ public abstract class MemberOptions {
                 ? listening
                 : NetworkAddressParser.parse("--advertise-addr", advertisedAddress)
                         .toString();
-        TlsFiles tls = certificates == null ? null : certificates.read(certificates.authorities);
+        TlsFiles tls = certificateTrusting(null);
         Consumer<RaftBuilder<?, ?, ?>> chosen = chooseOrigin(advertised);
         return builder -> {
             builder.settingNames(this::typedName).raftAddress(listening);
@@ -284,7 +290,7 @@ public abstract class MemberOptions {
 
     private void refuseUnsupported(RaftifyConfig config) throws ConfigException {
         String table = "[" + command + "]";
-        if (certificates == null) {
+        if (certificates == null && tlsFile == null) {
             config.requireNone(Concern.SECURITY, "nothing would be encrypted: set cert, key and cacert in " + table);
         }
         if (dataDirectory == null) {
@@ -303,9 +309,20 @@ public abstract class MemberOptions {
      * is null.
      */
     protected final @Nullable TlsFiles certificateTrusting(@Nullable Path authorities) throws IOException {
-        return certificates == null
-                ? null
-                : certificates.read(authorities == null ? certificates.authorities : authorities);
+        if (tlsFile == null) {
+            return certificates == null
+                    ? null
+                    : certificates.read(authorities == null ? certificates.authorities : authorities);
+        }
+        if (certificates != null) {
+            throw new IllegalArgumentException("--tls-file: cannot be combined with --cert; remove one of them");
+        }
+        try {
+            return authorities == null ? TlsFiles.shared(tlsFile) : TlsFiles.of(tlsFile, tlsFile, authorities);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(
+                    String.valueOf(e.getMessage()).replaceFirst("^tlsFile", "--tls-file"), e);
+        }
     }
 
     protected final boolean usesCertificateRoles() {
@@ -346,6 +363,7 @@ public abstract class MemberOptions {
             case "requireData" -> "--require-data";
             case "certificateRoles" -> "--cert-roles";
             case "tls" -> "--cert";
+            case "tlsFile" -> "--tls-file";
             case "clusterName" ->
                 configFile == null || clusterName != null ? "--cluster-name" : "cluster_id in " + configFile;
             default -> setting;

@@ -151,7 +151,8 @@ public final class StoreOptions extends MemberOptions {
     private TlsFiles clientTls() throws IOException {
         TlsFiles files = certificateTrusting(clientAuthorities);
         if (files == null) {
-            throw new IllegalArgumentException(LISTEN + ": https needs a certificate; give --cert and --cacert");
+            throw new IllegalArgumentException(
+                    LISTEN + ": https needs a certificate; give --cert and --cacert, or --tls-file");
         }
         if (usesCertificateRoles() && clientAuthorities == null && !noClientCertificates) {
             throw new IllegalArgumentException(

@@ -57,7 +57,7 @@ public final class LenientHostNameVerifier extends ChannelInboundHandlerAdapter 
         }
         List<TrustManager> trusted = tls.getTrustManagers();
         return trusted == null
-                || trusted.get(0) instanceof RevocableTrust
+                || (trusted.get(0) instanceof RevocableTrust trust && trust.verifiesHostNames())
                 || trusted.get(0).getClass().getModule().equals(TrustManager.class.getModule());
     }
 

@@ -1,0 +1,80 @@
+package dev.coracle.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.store.Store;
+import dev.coracle.testsupport.Await;
+import dev.coracle.testsupport.Ports;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@Tag("slow")
+class TlsCommandTest {
+    @TempDir
+    Path folder;
+
+    private static String run(int status, String... arguments) {
+        StringWriter output = new StringWriter();
+        PrintWriter out = new PrintWriter(output, true);
+        assertThat(Main.run(out, out, arguments)).as("%s", output).isEqualTo(status);
+        return output.toString();
+    }
+
+    @Test
+    void initWritesAPrivateFileAndOverwritesNothing() throws Exception {
+        Path file = folder.resolve("cluster.pem");
+        run(0, "tls", "init", file.toString());
+        String content = Files.readString(file);
+        if (file.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+            assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
+                    .isEqualTo("rw-------");
+        }
+        assertThat(run(1, "tls", "init", file.toString())).contains("already exists");
+        assertThat(file).hasContent(content);
+        assertThat(run(1, "tls", "init", folder.resolve("missing/a.pem").toString()))
+                .contains("does not exist");
+
+        String option = "--tls-file=" + file;
+        String member = "--raft-addr=" + Ports.address();
+        String data = "--data-dir=" + folder.resolve("data");
+        String at = "--at=" + Ports.address();
+        assertThat(run(2, "cluster", "status", at, option, "--cacert=" + file)).contains("cannot be combined");
+        assertThat(run(2, "cluster", "status", at, option + "x")).contains("--tls-file: ", "cluster.pemx");
+        assertThat(run(2, "store", member, data, option, "--cert-roles"))
+                .contains("cannot be combined with --tls-file");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0.0.0.0, false, true", "0.0.0.0, true, false", "127.0.0.1, false, false"})
+    void theStatusNamesAnOpenPortWithoutFailing(String host, boolean tls, boolean open) throws Exception {
+        Path file = folder.resolve("cluster.pem");
+        Path savedOnWindows = folder.resolve("copy.pem");
+        TlsFileGenerator.create(file);
+        Files.writeString(savedOnWindows, Files.readString(file).replace("\n", "\r\n"), StandardCharsets.UTF_16);
+        int port = Ports.free();
+        String address = "127.0.0.1:" + port;
+        try (Store store = Store.start(member -> {
+            member.raftAddress(host + ":" + port).advertiseAddress(address).inMemory();
+            if (tls) {
+                member.tlsFile(file);
+            }
+        })) {
+            Await.until("readiness", () -> store.member().orElseThrow().status().isReady());
+            String status = tls
+                    ? run(0, "cluster", "status", "--at=" + address, "--tls-file=" + savedOnWindows)
+                    : run(0, "cluster", "status", "--at=" + address);
+            assertThat(status.contains("advice: the Raft port is open without TLS"))
+                    .as(status)
+                    .isEqualTo(open);
+        }
+    }
+}
