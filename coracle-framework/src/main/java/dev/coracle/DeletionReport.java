@@ -85,6 +85,6 @@ public final class DeletionReport {
 
     @Override
     public String toString() {
-        return existed ? "deleted " + lines() : "there was no such group";
+        return existed ? "deleted " + lines() : "the group did not exist";
     }
 }

@@ -216,7 +216,7 @@ public final class GroupRestore {
         try {
             return HostBackupHeader.read(Objects.requireNonNull(backup));
         } catch (EOFException e) {
-            throw new IOException("the backup ends too early", e);
+            throw new IOException("the backup is truncated", e);
         }
     }
 

@@ -91,8 +91,8 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
 
     private static <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupTypeSettings.Parts<C, S> partsOf(
             GroupService<C, R, S> service) {
-        Objects.requireNonNull(service, "the function of the type returned no service");
-        S machine = Objects.requireNonNull(service.machine(), "the function of the type returned no machine");
+        Objects.requireNonNull(service, "the group type's factory returned no service");
+        S machine = Objects.requireNonNull(service.machine(), "the group type's factory returned no state machine");
         return new GroupTypeSettings.Parts<>(machine, service, service::check);
     }
 

@@ -37,7 +37,7 @@ public record Member(long id, String address, Role role) {
         }
         if (RawNode.isLocalThread(id)) {
             throw new IllegalArgumentException("id: " + Long.toUnsignedString(id)
-                    + " must not be one of the two highest, which stand for threads of a node");
+                    + " must not be one of the two highest, which are reserved for internal use");
         }
         Objects.requireNonNull(address, "address");
         Objects.requireNonNull(role, "role");

@@ -64,7 +64,7 @@ public final class MemberChanges {
     private MemberChanges and(ConfChangeType type, long id) {
         if (changes.stream().anyMatch(change -> change.nodeId() == id)) {
             throw new IllegalArgumentException(
-                    "id: " + Long.toUnsignedString(id) + " is changed already; a member can be changed once at a time");
+                    "id: " + Long.toUnsignedString(id) + " appears twice; a request can change each member only once");
         }
         List<ConfChangeSingle> more = new ArrayList<>(changes);
         more.add(new ConfChangeSingle(type, id));
@@ -82,7 +82,7 @@ public final class MemberChanges {
 
     RoleChangeTask task() {
         if (changes.isEmpty()) {
-            throw new IllegalArgumentException("changes: there are none, must be at least one");
+            throw new IllegalArgumentException("changes: must not be empty");
         }
         return new RoleChangeTask(changes, expected);
     }

@@ -39,7 +39,7 @@ public interface Proposer<C, R extends @Nullable Object> {
      * @throws UnsupportedOperationException in the default implementation; Coracle's implementations override it
      */
     default CompletableFuture<R> propose(C command, Once once) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not take commands with keys");
+        throw new UnsupportedOperationException(getClass().getName() + " does not support idempotency keys");
     }
 
     /**
@@ -52,6 +52,6 @@ public interface Proposer<C, R extends @Nullable Object> {
      * @throws UnsupportedOperationException in the default implementation; Coracle's implementations override it
      */
     default CompletableFuture<R> propose(C command, Once once, Duration timeout) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not take commands with keys");
+        throw new UnsupportedOperationException(getClass().getName() + " does not support idempotency keys");
     }
 }

@@ -26,7 +26,7 @@ public record SessionId(long index, long nonce) {
                     Long.parseUnsignedLong(text, point + 1, text.length(), 16));
         } catch (NumberFormatException e) {
             throw new IllegalArgumentException(
-                    "session: \"" + text + "\" must be two numbers in hex with a point between", e);
+                    "session: \"" + text + "\" must be two hexadecimal numbers separated by a dot", e);
         }
     }
 }

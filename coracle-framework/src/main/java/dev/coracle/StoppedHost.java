@@ -159,8 +159,7 @@ public final class StoppedHost implements AutoCloseable {
                 throw new StartException(
                         StartException.Kind.REFUSED,
                         MemberIds.nameOf(file.id()) + " in " + path
-                                + " left its cluster or was removed from it, and has"
-                                + " nothing that came later. Take another survivor");
+                                + " left its cluster or was removed from it, and lacks later writes. Use another survivor");
             }
             StoppedHost host = new StoppedHost(world, directory, HostDirectoryReader.read(world.disk(), path));
             done = true;
@@ -365,9 +364,9 @@ public final class StoppedHost implements AutoCloseable {
             }
         }
         if (best == null) {
-            throw new StorageException(
-                    "none of the directories has a sound replica of \"" + group.name() + "\", which ran on the hosts "
-                            + group.hosts() + ". Add one of theirs, or leave the group out" + damage);
+            throw new StorageException("none of the directories has an intact replica of \"" + group.name()
+                    + "\", which ran on the hosts " + group.hosts()
+                    + ". Add a directory of one of those hosts, or leave the group out" + damage);
         }
         return best;
     }

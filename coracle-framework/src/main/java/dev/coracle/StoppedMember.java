@@ -302,16 +302,16 @@ public final class StoppedMember implements AutoCloseable {
             throws StartException, StorageException {
         String fault = null;
         if (file.dialect() != Dialect.NATIVE) {
-            fault = "is of a cluster that speaks " + ClusterIdentityFile.dialectText(file.dialect())
-                    + ", whose members carry no id of their cluster: old ones could not be kept out";
+            fault = "belongs to a cluster that speaks " + ClusterIdentityFile.dialectText(file.dialect())
+                    + ", whose members carry no cluster ID, so old members could not be kept out";
         } else if (file.kind().equals(ApplicationKindCompatibility.HOST)) {
             fault =
                     "is a RaftHost with many groups: write a backup with `cluster backup --from DIR` or StoppedHost, and restore that";
         } else if (file.state() == ClusterIdentityFile.State.LEFT) {
-            fault = "left its cluster or was removed from it, and has nothing that came later. Take another survivor";
+            fault = "left its cluster or was removed from it, and lacks later writes. Use another survivor";
         } else if (!directory.holdsLog()) {
             fault = directory.holdsAnyLog()
-                    ? "has another kind of log than was named"
+                    ? "uses a different log store than the one specified"
                     : "has no log: it never took part in its cluster";
         }
         if (fault != null) {
@@ -500,7 +500,7 @@ public final class StoppedMember implements AutoCloseable {
             entries.add(new Entry(term, last.index() + 1 + entries.size(), EntryType.CONF_CHANGE_V2, data));
         }
         if (!log.makeRoom(GROUP, (long) CHANGE_BYTES * (entries.size() + 1))) {
-            throw new StorageException("the disk of " + directory.path() + " is full: make room, and try again");
+            throw new StorageException("the disk of " + directory.path() + " is full: free up space, and try again");
         }
         return entries;
     }

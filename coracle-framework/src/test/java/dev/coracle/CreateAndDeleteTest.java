@@ -193,7 +193,7 @@ class CreateAndDeleteTest {
         names.forEach(name -> host.client(name, type).propose(1L).join());
         host.replica("t7").orElseThrow().snapshot().join();
         assertThatThrownBy(() -> host.create("more", type).join())
-                .hasMessageContaining("no room: it runs 256 replicas");
+                .hasMessageContaining("no capacity: it runs 256 replicas");
         assertThat(host.placement().join().hosts().get(0).problem()).isEqualTo("it runs 256 replicas");
         names.stream().map(host::delete).toList().forEach(CompletableFuture::join);
 

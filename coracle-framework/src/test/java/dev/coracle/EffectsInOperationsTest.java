@@ -256,7 +256,7 @@ class EffectsInOperationsTest {
                             .query("plain")
                             .handle((count, failure) -> String.valueOf(failure))
                             .join())
-                    .contains("ask for a new client");
+                    .contains("obtain a new client");
             assertThat(other.shards("carts", Scripted.TYPE).all())
                     .map(shard -> shard.query("plain").join())
                     .containsExactly(0L, 0L);

@@ -287,7 +287,7 @@ class EffectsTest {
         active.snapshot().join();
         active.close();
         assertThatThrownBy(() -> start(builder("a", new Journal()).applicationVersion(2)))
-                .hasMessageContaining("it is no ActiveStateMachine");
+                .hasMessageContaining("it is not an ActiveStateMachine");
     }
 
     @Test

@@ -115,7 +115,7 @@ class FoundersTest {
     void silenceAndStrangersMeanWaitingAndTheErrorsSayForWhom() throws Exception {
         cluster.start("other", builder -> builder.raftAddress(founders.get(1)).kind(ClusterKind.STORE));
         var waiting = start("pod0", 0, FoundersTest::hurry);
-        awaitAnswer(0, "no member yet", "waits for " + founders.get(1), "runs a store", founders.get(2));
+        awaitAnswer(0, "not a member yet", "waits for " + founders.get(1), "runs a store", founders.get(2));
 
         endWaits();
         assertThatThrownBy(waiting::get)
@@ -144,14 +144,14 @@ class FoundersTest {
         try {
             starts.add(threads.submit(() -> pod.start(notingWaits(waits))));
             Predicate<ILoggingEvent> refused =
-                    event -> event.getFormattedMessage().contains("waits to be added");
+                    event -> event.getFormattedMessage().contains("is waiting to be added");
             Await.until("it is refused", () -> events.stream().anyMatch(refused));
             waits.clear();
             Await.until("it has tried again", () -> waits.size() >= 8);
             assertThat(events).filteredOn(refused).hasSize(1);
             assertThat(events)
                     .extracting(ILoggingEvent::getFormattedMessage)
-                    .anyMatch(line -> line.contains("a node without an id listens on"))
+                    .anyMatch(line -> line.contains("bootstrap listener listens on"))
                     .noneMatch(line -> line.contains("node " + Long.MAX_VALUE));
             Await.until("the first attempt is garbage", () -> {
                 System.gc();

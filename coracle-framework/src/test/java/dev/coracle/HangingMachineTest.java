@@ -157,7 +157,7 @@ class HangingMachineTest {
                 assertThatThrownBy(raft.propose(2L, Duration.ofMillis(50))::get)
                         .hasCauseInstanceOf(RaftException.class);
             }
-            assertThatThrownBy(builder::start).hasMessageContaining("give this start a new one");
+            assertThatThrownBy(builder::start).hasMessageContaining("create a new instance");
             machine.released.complete(0L);
             machine.applier.get().join();
             builder.start().close();

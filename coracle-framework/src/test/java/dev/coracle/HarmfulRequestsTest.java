@@ -215,9 +215,9 @@ class HarmfulRequestsTest {
             assertThat(operator.verify(Duration.ofSeconds(6)).join().problems())
                     .allMatch(text -> text.contains("has not returned"));
             assertThat(operator.verify(Duration.ofSeconds(6)).join().problems())
-                    .allMatch(text -> text.contains("hangs while it pins"));
+                    .allMatch(text -> text.contains("hangs while capturing a snapshot"));
             assertThatThrownBy(() -> operator.backup(OutputStream.nullOutputStream()))
-                    .hasMessageContaining("hangs while it pins");
+                    .hasMessageContaining("hangs while capturing a snapshot");
         }
         assertThat(hung).hasValue(1);
     }

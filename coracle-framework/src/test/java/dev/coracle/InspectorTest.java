@@ -218,7 +218,7 @@ class InspectorTest {
         assertThat(notes)
                 .last()
                 .asString()
-                .startsWith("damaged, what stands behind is not shown: ")
+                .startsWith("damaged, later entries are not shown: ")
                 .contains("a segment is missing");
     }
 

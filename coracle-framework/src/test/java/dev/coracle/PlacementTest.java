@@ -148,11 +148,11 @@ class PlacementTest {
                 .singleElement()
                 .asString()
                 .contains("paused");
-        assertThatThrownBy(() -> client.remove(2).join()).hasMessageContaining("resume them first");
+        assertThatThrownBy(() -> client.remove(2).join()).hasMessageContaining("run `cluster resume-moves` first");
         assertThatThrownBy(() -> client.move("sums", 1, 4).join()).hasMessageContaining("no such group");
         assertThatThrownBy(() -> client.move("sums/0", 1, 2).join()).hasMessageContaining("[1, 2, 3]");
         assertThatThrownBy(() -> client.move("sums/0", 1, 9).join())
-                .hasMessageContaining("node 9 is none of the hosts");
+                .hasMessageContaining("node 9 is not one of the voting hosts");
 
         client.move("sums/0", 1, 4).join();
         until(
@@ -248,7 +248,7 @@ class PlacementTest {
         assertThat(hosts.get(1).client("late", late).propose(5L).join()).isEqualTo(5);
         until("the upgrade may go on", () -> client.canStop(3).join().allowsRestart());
         assertThat(client.verify("late", PATIENCE).join().problems())
-                .containsExactly("node 3 cannot be compared: its replica does not run at its address");
+                .containsExactly("node 3 cannot be compared: its replica is not running at its address");
 
         hosts.get(1).close();
         until(
@@ -289,6 +289,6 @@ class PlacementTest {
         assertThatThrownBy(() -> SUM.replicas(0)).hasMessage("replicas: 0 must be from 1 to 32");
         assertThatThrownBy(() -> RaftHost.builder().zone("eu 1")).hasMessageStartingWith("zone: \"eu 1\" must have");
         assertThatThrownBy(() -> declare(hosts.alone(1)).group("other", SUM).start())
-                .hasMessageContaining("another number of replicas");
+                .hasMessageContaining("a different number of replicas");
     }
 }

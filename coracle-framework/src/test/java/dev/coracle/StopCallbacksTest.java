@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("slow")
 @Timeout(60)
 class StopCallbacksTest {
-    private static final String GAVE_UP = "does not wait any longer";
+    private static final String GAVE_UP = "shutdown stopped waiting";
 
     /** Closes members in the ways in which programs do. A wait that runs out shows in the log. */
     public static final class Program {

@@ -262,7 +262,7 @@ class StoppedMemberTest {
         assertThatThrownBy(() -> restore(sound, "b")).hasMessageContaining("checksum");
         assertThatThrownBy(() -> StoppedMember.open(cluster.directory("b"))).hasMessageContaining("holds no member");
         assertThatThrownBy(() -> restore(sound, "a")).hasMessageContaining("restore into an empty directory");
-        assertThatThrownBy(() -> cluster.start("b")).hasMessageContaining("did not finish. Repeat it");
+        assertThatThrownBy(() -> cluster.start("b")).hasMessageContaining("did not finish. Run it");
         restore(backup.toByteArray(), "b");
         assertThat(Cluster.lines(cluster.start("b"))).containsExactly("one", "two");
     }
@@ -279,6 +279,6 @@ class StoppedMemberTest {
         assertThatThrownBy(() -> recover("b")).hasMessageContaining("left its cluster");
         cluster.stop("a");
         assertThatThrownBy(() -> StoppedMember.open(cluster.directory("a"), (log, snapshots) -> null))
-                .hasMessageContaining("another kind of log");
+                .hasMessageContaining("uses a different log");
     }
 }

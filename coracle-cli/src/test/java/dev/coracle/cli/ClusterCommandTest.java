@@ -158,7 +158,7 @@ class ClusterCommandTest {
                     .isEqualTo(PosixFilePermissions.fromString("rw-------"));
             assertThat(run(null, "backup", file + "/no/folder", "--at", raft.raftAddress()))
                     .isOne();
-            assertThat(err.toString()).contains("there is no folder");
+            assertThat(err.toString()).contains("there is no directory ");
             assertThat(run(null, "backup", file, "--at", raft.raftAddress())).isOne();
             assertThat(err.toString()).contains("name another file");
         }

@@ -95,7 +95,7 @@ class ClusterOperationsTest {
         assertThat(run("members", "--json")).isZero();
         assertThat(output).startsWith("[{\"id\":\"1\",\"address\":\"127.0.0.1:");
         assertThat(run("remove", "3")).isOne();
-        assertThat(output).startsWith("coracle: node 3 is no member; members are [1, 2]");
+        assertThat(output).startsWith("coracle: node 3 is not a member; members are [1, 2]");
     }
 
     @Test
@@ -113,7 +113,7 @@ class ClusterOperationsTest {
         assertThat(output).contains("answers: add the new member first, then remove this one");
         members.get(0).close();
         assertThat(run("status")).isOne();
-        assertThat(output).contains("does not answer", "no other voter may fail now");
+        assertThat(output).contains("does not answer", "the cluster cannot tolerate another failure");
         assertThat(run("status", "--json")).isOne();
         assertThat(output).startsWith("{\"members\":[{\"id\":\"1\"").contains("\"silence\":", "\"problems\":[");
         assertThat(run("replace", "1")).as(() -> output).isZero();

@@ -125,7 +125,7 @@ class LogToolsTest {
         damage();
         List<Path> before = files();
         assertThat(repair(null, "--wipe", data.toString())).isEqualTo(1);
-        assertThat(err.toString()).contains("nobody answered").contains("--yes");
+        assertThat(err.toString()).contains("no confirmation was given").contains("--yes");
         assertThat(repair("yes", "--wipe", data.toString())).isEqualTo(1);
         assertThat(err.toString()).contains("\"yes\" is not data");
         assertThat(files()).isEqualTo(before);
@@ -168,7 +168,7 @@ class LogToolsTest {
         damage();
         assertThat(run("describe", "logs", data.toString())).isEqualTo(1);
         assertThat(out.toString()).contains("| Insert(1, \"é1\") ");
-        assertThat(err.toString()).contains("damaged, what stands behind is not shown: ");
+        assertThat(err.toString()).contains("damaged, later entries are not shown: ");
     }
 
     @Test

@@ -84,7 +84,7 @@ final class BackupFileReader extends InputStream {
 
     private String earlyEnd() {
         return "the backup ends too early, after " + readBytes
-                + " bytes. It was cut short or is damaged: fetch it again, or take another";
+                + " bytes. It was truncated or is damaged: fetch it again, or take another";
     }
 
     @Override

@@ -64,7 +64,8 @@ final class BackupFileWriter {
     private void writeStandardOutput() throws IOException, StartException, StorageException {
         if (isTerminal()) {
             throw new CommandFailedException(
-                    "the standard output is a terminal, which would damage the backup: redirect it, and give docker, kubectl or ssh no -t");
+                    "the standard output is a terminal, which would damage the backup: redirect it, and do not"
+                            + " pass -t to docker, kubectl or ssh");
         }
         PrintStream out = System.out;
         // Redirect System.out to standard error while the backup is written to standard output. Otherwise, log output
@@ -96,7 +97,9 @@ final class BackupFileWriter {
             source.writeTo(out);
         } catch (IOException e) {
             throw new IOException(
-                    name + " has got no complete backup: " + out.failureOr(e).getMessage(), e);
+                    name + " did not receive a complete backup: "
+                            + out.failureOr(e).getMessage(),
+                    e);
         }
         CliSubcommandBody.note(command, name + ": " + out.writtenBytes() + " bytes");
     }
@@ -107,11 +110,11 @@ final class BackupFileWriter {
      */
     private void writeFile(Path file, int attempts) throws IOException, StartException, StorageException {
         if (Files.exists(file)) {
-            throw new CommandFailedException(file + " is there: name another file, or move it away");
+            throw new CommandFailedException(file + " already exists: name another file, or move it away");
         }
         Path folder = Objects.requireNonNull(file.toAbsolutePath().getParent());
         if (!Files.isDirectory(folder)) {
-            throw new CommandFailedException("there is no folder " + folder);
+            throw new CommandFailedException("there is no directory " + folder);
         }
         Disk disk = new FileDisk();
         Path unfinished = folder.resolve(
@@ -148,7 +151,7 @@ final class BackupFileWriter {
                 if (!out.isIntactAndNotEmpty() || Phrase.GROUP_DOWN.begins(e.getMessage()) || attempt == attempts) {
                     throw out.failureOr(e);
                 }
-                CliSubcommandBody.note(command, "the backup begins again: " + e.getMessage());
+                CliSubcommandBody.note(command, "the backup is restarting: " + e.getMessage());
             }
         }
     }
@@ -174,7 +177,7 @@ final class BackupFileWriter {
             out.write(bytes, offset, length);
             // PrintStream hides write errors, so ask for them. The call also flushes the stream.
             if (out.checkError()) {
-                throw new IOException("writing failed: the reader has ended, or the disk is full");
+                throw new IOException("writing failed: the reader has exited, or the disk is full");
             }
         }
     }

@@ -318,7 +318,8 @@ public final class ClusterCommand implements Runnable {
             try (in) {
                 if (withoutGroups) {
                     if (!in.isOfHosts()) {
-                        throw new CommandFailedException("--without-groups: " + in.name() + " is no backup of hosts");
+                        throw new CommandFailedException(
+                                "--without-groups: " + in.name() + " is not a backup of hosts");
                     }
                     StoppedHost.restoreWithoutGroups(directory, in);
                 } else if (in.isOfHosts()) {

@@ -105,7 +105,7 @@ final class ClusterConnectionOptions {
                 .filter(member -> member.id() == id)
                 .findFirst()
                 .orElseThrow(() ->
-                        new CommandFailedException(ClusterStatusFormatter.name(id) + " is no member; members are "
+                        new CommandFailedException(ClusterStatusFormatter.name(id) + " is not a member; members are "
                                 + members.stream()
                                         .map(member -> Long.toUnsignedString(member.id()))
                                         .toList()));

@@ -80,7 +80,7 @@ final class ClusterStatusFormatter {
     static List<String> transfers(List<MemberReport> reports) {
         return reports.stream()
                 .flatMap(report -> report.transfers().stream()
-                        .map(transfer -> name(transfer.receiver()) + " receives the snapshot at " + transfer.index()
+                        .map(transfer -> name(transfer.receiver()) + " is receiving the snapshot at " + transfer.index()
                                 + " from " + name(report.member().id()) + ": " + bytes(transfer.sentBytes()) + " of "
                                 + bytes(transfer.totalBytes())))
                 .toList();

@@ -26,7 +26,7 @@ final class ConfirmationPrompt {
         if (yes || System.console() == null) {
             return;
         }
-        out.println("This begins in " + GRACE_SECONDS + " s. Press Ctrl-C to change nothing; --yes does not wait.");
+        out.println("Starting in " + GRACE_SECONDS + " s. Press Ctrl-C to cancel; --yes skips this delay.");
         out.flush();
         try {
             TimeUnit.SECONDS.sleep(GRACE_SECONDS);
@@ -72,9 +72,10 @@ final class ConfirmationPrompt {
         if (yes) {
             return;
         }
-        String answer = ask(what + " Type " + subject + ", " + name + ", to go on:" + System.lineSeparator());
+        String answer = ask(what + " Type " + subject + ", " + name + ", to continue:" + System.lineSeparator());
         if (answer == null) {
-            throw new CommandFailedException("nothing was changed: nobody answered. Say --yes if you are sure");
+            throw new CommandFailedException(
+                    "nothing was changed: no confirmation was given. Pass --yes if you are sure");
         }
         if (!answer.strip().equals(name)) {
             throw new CommandFailedException("nothing was changed: \"" + answer.strip() + "\" is not " + name);

@@ -107,7 +107,8 @@ final class EffectsCommand extends MembershipCommands.Operation {
     private int acceptAllGaps(ClusterClient client, PrintWriter out) throws IOException {
         if (groups.isGiven() || topic != null || recipient != null || release || timers != null) {
             throw new IllegalArgumentException(
-                    "--accept-gaps: is for all groups, and goes with no other choice; for one gap, use --group and --accept-gap");
+                    "--accept-gaps: applies to all groups, and cannot be combined with other actions; for one"
+                            + " gap, use --group and --accept-gap");
         }
         ClusterConnectionOptions.requireHosts(client, "--accept-gaps");
         try (HostClient hosts = cluster.openHosts()) {
@@ -139,7 +140,7 @@ final class EffectsCommand extends MembershipCommands.Operation {
             }
             if (!report.gaps().isEmpty()) {
                 out.println(
-                        "warning: these messages wait; correct your data, and go on with `cluster effects --accept-gaps`");
+                        "warning: these messages are blocked; correct your data, and continue with `cluster effects --accept-gaps`");
             }
         } catch (CommandFailedException e) {
             out.println(GroupStatusFormatter.visible(
@@ -166,8 +167,9 @@ final class EffectsCommand extends MembershipCommands.Operation {
             if (ClusterConnectionOptions.await(effects.status()).backlogs().stream()
                     .noneMatch(backlog -> backlog.kind() == EffectsStatus.Kind.EVENTS
                             && backlog.name().equals(topic))) {
-                throw new IllegalArgumentException("--drop: \"" + GroupStatusFormatter.visible(topic)
-                        + "\" has no pending events; without options, this command lists the topics that have");
+                throw new IllegalArgumentException(
+                        "--drop: \"" + GroupStatusFormatter.visible(topic)
+                                + "\" has no pending events; without options, this command lists the topics with pending events");
             }
             // Tolerate a failure of the count, because a leader that runs an older Coracle release cannot count events.
             String count = effects.countEvents(topic, last)
@@ -207,7 +209,7 @@ final class EffectsCommand extends MembershipCommands.Operation {
                     + (backlog.problem().isEmpty() ? "" : "; " + backlog.problem()));
         }
         if (status.waitingMessages() > 0) {
-            lines.accept("received messages that wait: " + status.waitingMessages());
+            lines.accept("received messages waiting to run: " + status.waitingMessages());
         }
         if (status.tasks() > 0) {
             lines.accept("tasks: " + status.tasks() + ", of which " + status.retryingTasks()

@@ -87,7 +87,7 @@ final class GroupLifecycleCommands {
         int run(HostClient hosts, PrintWriter out) {
             ClusterConnectionOptions.await(hosts.repair(group, host));
             out.println(
-                    "the replica is dropped; `cluster groups " + group + "` shows when its successor has caught up");
+                    "the replica was dropped; `cluster groups " + group + "` shows when its replacement has caught up");
             return 0;
         }
     }
@@ -133,7 +133,7 @@ final class GroupLifecycleCommands {
                         .onLastEvent(new LastSurvivingEventPrinter(out, options.publishes()));
                 if (replace) {
                     List<String> chosen = name == null ? groups : List.of(name);
-                    out.println(GroupStatusFormatter.visible("replacing the present state of "
+                    out.println(GroupStatusFormatter.visible("replacing the current state of "
                             + (chosen.isEmpty() ? "every group that the backup has" : String.join(", ", chosen))));
                     ConfirmationPrompt.allowCancel(out, yes);
                 }
@@ -143,8 +143,8 @@ final class GroupLifecycleCommands {
                         + "; `cluster placement` shows when they have all their replicas");
                 if (replace && options.revisions() == StoreRevisions.SMALL) {
                     out.println(
-                            "warning: if the replaced store had revisions of 16 digits, its tokens have now fallen. Then reset the"
-                                    + " last token in each resource that checks them, and restart etcd's clients");
+                            "warning: if the replaced store had revisions of 16 digits, its fencing tokens have now"
+                                    + " decreased. In that case, reset the last token in each resource that checks them, and restart etcd's clients");
                 }
 
                 EffectsCommand.warnOfGaps(hosts, out);
@@ -166,8 +166,8 @@ final class GroupLifecycleCommands {
 
         private GroupRestore ofGroup(BackupFileReader in) {
             if (name == null || type == null || !groups.isEmpty()) {
-                throw new CommandFailedException(
-                        in.name() + " is no backup of hosts. That of one group needs --as and --type, and no --group");
+                throw new CommandFailedException(in.name()
+                        + " is not a backup of hosts. A backup of one group needs --as and --type, and no --group");
             }
             return GroupRestore.ofGroup(name, type, in);
         }

@@ -86,7 +86,11 @@ final class GroupStatusFormatter {
             HostStatus status = survey.answer(host);
             rows.add(
                     status == null
-                            ? cells(host.id(), host.address(), ClusterStatusFormatter.hostRole(host), "gives no status")
+                            ? cells(
+                                    host.id(),
+                                    host.address(),
+                                    ClusterStatusFormatter.hostRole(host),
+                                    "reports no status")
                             : cells(
                                     host.id(),
                                     host.address(),

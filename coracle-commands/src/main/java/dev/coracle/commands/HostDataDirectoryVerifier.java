@@ -64,7 +64,7 @@ final class HostDataDirectoryVerifier {
             }
         } catch (StorageException e) {
             boolean unreadable = e.getCause() instanceof IOException;
-            lines.add((unreadable ? "unreadable, so it may be sound or not: " : "damaged: ") + e.getMessage());
+            lines.add((unreadable ? "unreadable, so its integrity is unknown: " : "damaged: ") + e.getMessage());
             return new WalVerify.Report(WalVerdict.DAMAGED, unreadable, lines);
         }
         if (damaged.isEmpty()) {

@@ -14,7 +14,7 @@ final class MemberIdConverter implements ITypeConverter<Long> {
             return text.startsWith("-") ? Long.parseLong(text) : Long.parseUnsignedLong(text);
         } catch (NumberFormatException e) {
             throw new TypeConversionException(
-                    "'" + text + "' is no id: give the number that `cluster members` prints before the address");
+                    "'" + text + "' is not an ID: give the number that `cluster members` prints before the address");
         }
     }
 }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class MergedGroupStatus {
     static final String INCOMPLETE =
-            "groups that run only on silent hosts are left out, since the placement is unknown: ";
+            "groups that run only on unreachable hosts are left out, since the placement is unknown: ";
 
     /** The status of a group as one host reports it. */
     record Replica(Member host, GroupStatus status) {
@@ -89,7 +89,7 @@ final class MergedGroupStatus {
             try {
                 survey.add(host, ClusterConnectionOptions.await(call));
             } catch (CommandFailedException e) {
-                survey.silences.add(ClusterStatusFormatter.name(host.id()) + " gives no status: " + e.getMessage());
+                survey.silences.add(ClusterStatusFormatter.name(host.id()) + " reports no status: " + e.getMessage());
             }
         });
         if (survey.answers.isEmpty()) {
@@ -236,7 +236,7 @@ final class MergedGroupStatus {
         List<String> problems = new ArrayList<>(silences);
         addCount("groups without a leader", group -> group.leader() == 0, problems);
         addCount(
-                "groups with a replica that does not run",
+                "groups with a replica that is not running",
                 group -> group.problem().isPresent(),
                 problems);
         addCount("groups with a warning", group -> !group.warnings().isEmpty(), problems);

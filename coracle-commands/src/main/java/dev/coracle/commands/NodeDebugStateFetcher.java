@@ -45,7 +45,7 @@ final class NodeDebugStateFetcher {
         try {
             state = new ObjectMapper().readTree(json);
         } catch (JsonProcessingException e) {
-            throw new IOException("the answer is no JSON: " + json, e);
+            throw new IOException("the response is not valid JSON: " + json, e);
         }
         StringBuilder text = new StringBuilder("Outline\n");
         state.properties().forEach(field -> {

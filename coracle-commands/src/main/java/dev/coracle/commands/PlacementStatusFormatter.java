@@ -36,7 +36,7 @@ final class PlacementStatusFormatter {
         }
         List<String> lines = new ArrayList<>(ClusterStatusFormatter.align(hosts));
         lines.add("");
-        lines.add("moves: " + status.moving().size() + " under way, "
+        lines.add("moves: " + status.moving().size() + " in progress, "
                 + status.planned().size() + " planned" + (status.paused() ? ", paused" : ""));
         List<List<String>> moves = new ArrayList<>(
                 List.of(List.of("GROUP", "FROM", "TO", "STATE", "SIZE", "RECEIVED", "AGE", "LAST FAILURE")));

@@ -42,10 +42,10 @@ final class QuorumLossAnalyzer {
 
     private static String harm(List<Long> voters, Set<Long> left) {
         if (haveMajority(left, voters)) {
-            return "stop until another silent host returns";
+            return "stop until another unreachable host returns";
         }
         return voters.stream().anyMatch(left::contains)
-                ? "lose their majority for good, and need `cluster recover-group --all`"
+                ? "lose their majority permanently, and need `cluster recover-group --all`"
                 : "lose their last replica, and need `cluster restore-groups`";
     }
 

@@ -140,7 +140,7 @@ final class RecoverGroupCommand extends GroupAdminCommands.Operation {
                 .toList();
         if (!left.isEmpty()) {
             throw new CommandFailedException("--empty: the hosts " + left + " may still have the state of \"" + group
-                    + "\". Recover it without this option, or remove them as lost");
+                    + "\". Recover it without this option, or run `cluster remove ID --lost` for each");
         }
         ConfirmationPrompt.require(
                 "The group will restart with an empty state, and its stopped replicas will be permanently dropped.",

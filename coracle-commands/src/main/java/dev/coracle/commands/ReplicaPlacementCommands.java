@@ -55,7 +55,7 @@ final class ReplicaPlacementCommands {
         @Override
         int run(HostClient hosts, PrintWriter out) {
             ClusterConnectionOptions.await(hosts.move(group, from, to));
-            out.println("the move has begun; `cluster placement` shows when it has ended");
+            out.println("the move has started; `cluster placement` shows when it has completed");
             return 0;
         }
     }

@@ -34,10 +34,10 @@ final class RequireVersionCommand extends MembershipCommands.Operation {
         }
         ClusterConnectionOptions.await(client.require(level, application));
         if (level > 0) {
-            out.println("the cluster requires level " + level + " or a later one");
+            out.println("the cluster requires level " + level + " or later");
         }
         if (application > 0) {
-            out.println("the cluster requires application version " + application + " or a later one");
+            out.println("the cluster requires application version " + application + " or later");
         }
         return 0;
     }

@@ -148,8 +148,9 @@ public final class WalCommand implements Runnable {
             return report.verdict().exitStatus();
         }
         if (report.usable() && !force) {
-            throw new CommandFailedException("nothing was changed: a node can start with this log, or it could not be"
-                    + " read. Look at the lines above; --force moves it aside all the same");
+            throw new CommandFailedException(
+                    "nothing was changed: a node can start with this log, or it could not be read. Look at the"
+                            + " lines above; --force moves it aside anyway");
         }
         ConfirmationPrompt.require(
                 "This node loses its identity and all its data (moved aside, not deleted).", directory, yes);
@@ -193,13 +194,13 @@ public final class WalCommand implements Runnable {
         if (report.verdict() == WalVerdict.SOUND) {
             out().println("nothing to repair: start the node");
         } else if (report.usable()) {
-            out().println("nothing to wipe: as far as this could see, the node starts without what is damaged. Restore"
-                    + " the file, or let the node take its next snapshot");
+            out().println("nothing to wipe: the node should start without the damaged file. Restore the file, or let"
+                    + " the node take its next snapshot");
         } else {
             if (isHost(directory)) {
                 out().println(
-                                "\nA host starts as long as its journal and its root group are sound, and runs all groups but"
-                                        + " the damaged ones. To get those back, treat the whole host as described below.");
+                                "\nA host starts as long as its journal and its root group are intact, and runs all groups"
+                                        + " but the damaged ones. To get those back, treat the whole host as described below.");
             }
             out().println("""
 
@@ -225,7 +226,7 @@ public final class WalCommand implements Runnable {
         WalLocation location = isHost(directory)
                 ? ReadOnlySharedLog.locate(directory)
                 : WalLocation.find(disk, directory, null)
-                        .orElseThrow(() -> new CommandFailedException("nothing was changed: the log is gone"));
+                        .orElseThrow(() -> new CommandFailedException("nothing was changed: the log no longer exists"));
         Path target = WalRepair.wipe(disk, location);
         out().println("moved everything to " + target + ". Now let the node join its cluster again; delete that"
                 + " directory once it has");

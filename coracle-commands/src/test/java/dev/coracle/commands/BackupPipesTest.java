@@ -163,7 +163,7 @@ class BackupPipesTest {
             OutputStream closed = OutputStream.nullOutputStream();
             closed.close();
             assertThat(run(new byte[0], closed, "backup", "-", at)).isOne();
-            assertThat(errors).contains("the reader has ended").doesNotContain("--without");
+            assertThat(errors).contains("the reader has exited").doesNotContain("--without");
 
             // Damage in a later group does not matter.
             backup[backup.length - 100] ^= 1;
@@ -191,7 +191,7 @@ class BackupPipesTest {
 
         assertThat(run(new byte[0], closed, "backup", "-", "--from=" + root + "/old"))
                 .isOne();
-        assertThat(errors).contains("no complete backup");
+        assertThat(errors).contains("did not receive a complete backup");
     }
 
     @Test

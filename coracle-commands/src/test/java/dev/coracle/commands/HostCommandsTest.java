@@ -236,11 +236,11 @@ class HostCommandsTest {
             String at = "--at=" + first.raftAddress();
             assertThat(run("cluster", "pause-moves", at)).as(output).isZero();
             assertThat(run("cluster", "placement", at)).as(output).isZero();
-            assertThat(output).containsPattern("1 +north +3 ").contains("moves: 0 under way, 0 planned, paused");
+            assertThat(output).containsPattern("1 +north +3 ").contains("moves: 0 in progress, 0 planned, paused");
             assertThat(run("cluster", "snapshot", at, "2")).as(output).isZero();
             assertThat(output).contains("carts/1").doesNotContain("audit");
             assertThat(run("cluster", "drain", at, "1")).isEqualTo(1);
-            assertThat(output).contains("resume them first");
+            assertThat(output).contains("run `cluster resume-moves` first");
 
             assertThat(run("cluster", "resume-moves", at)).as(output).isZero();
             assertThat(run("cluster", "move", at, "audit", "--from=2", "--to=1"))

@@ -137,7 +137,7 @@ class HostOutageTest {
         first.create(here.get(0), SINGLE).join();
         run(0, "create", here.get(1), "--type=single");
         assertThat(run(1, "status"))
-                .contains("2 of 4 groups serve", "their requests fail: 2", "no host can join")
+                .contains("2 of 4 groups serve", "whose requests fail: 2", "no host can join")
                 .doesNotContain("nothing can be written", "timers:");
         assertThat(run(1, "groups", "--json")).contains('"' + here.get(0) + '"');
         assertThat(run(0, "backup", root + "/part", "--without=" + String.join(", ", there)))

@@ -97,7 +97,7 @@ class MountedCommandsTest {
             assertThat(output)
                     .containsPattern("voter +51 +0 +1 +\\d+")
                     .containsPattern("TOLERATES\\Rshop/51 +orders +stopped +none")
-                    .contains("groups: 52; the 50 worst", "a replica that does not run: 1", "no\\u001b[2J")
+                    .contains("groups: 52; the 50 worst", "a replica that is not running: 1", "no\\u001b[2J")
                     .doesNotContain("\u001b");
             assertThat(output.lines().filter(line -> line.matches("shop/\\d+ .*")))
                     .hasSize(50);
@@ -137,7 +137,7 @@ class MountedCommandsTest {
                     .isEqualTo(1);
             assertThat(output).contains("\"canStop\":false", "its last copy on node 1");
             assertThat(run("cluster", "remove", host.raftAddress(), at)).isEqualTo(2);
-            assertThat(output).contains("is no id");
+            assertThat(output).contains("is not an ID");
         }
     }
 
@@ -163,7 +163,8 @@ class MountedCommandsTest {
             leader.propose("a table").join();
             leader.snapshot().join();
             try (var learner = member(two).start()) {
-                awaitStatus(at, "(?s).*node 2 receives the snapshot at \\d+ from node 1: [\\d.]+ [KM]iB of 19 MiB.*");
+                awaitStatus(
+                        at, "(?s).*node 2 is receiving the snapshot at \\d+ from node 1: [\\d.]+ [KM]iB of 19 MiB.*");
                 run("cluster", "status", "--json", at);
                 assertThat(output)
                         .containsPattern("\"receiver\":\"2\",\"index\":\\d+,\"sentBytes\":\\d+,\"totalBytes\":20000");
@@ -225,7 +226,7 @@ class MountedCommandsTest {
             String at = "--at=" + one.raftAddress() + "," + two.raftAddress();
             int status = run("cluster", "backup", root.resolve("backup").toString(), at);
 
-            assertThat(output).contains("the backup begins again", "catalog does not match its checksum");
+            assertThat(output).contains("the backup is restarting", "catalog does not match its checksum");
             assertThat(status).isZero();
             assertThat(run(
                             "cluster",
@@ -233,7 +234,7 @@ class MountedCommandsTest {
                             root.resolve("backup").toString(),
                             "--data-dir=" + root.resolve("new")))
                     .isZero();
-            awaitStatus(at, "(?s).*node 1: it can send no snapshot and no backup.*");
+            awaitStatus(at, "(?s).*node 1: it cannot send snapshots or backups.*");
         }
     }
 

@@ -182,7 +182,7 @@ public final class EtcdServer implements AutoCloseable {
                 throw new IllegalArgumentException("URLs to listen at: " + listenUrls
                         + (tls == null
                                 ? " must not have https without certificates; call tls(...)"
-                                : " must have one with https, since tls(...) encrypts no other"));
+                                : " must include an https URL, because tls(...) applies only to those"));
             }
             return ClassLoaderLeakGuard.open(() -> open(store));
         }

@@ -83,7 +83,7 @@ class GatewayTest extends Served {
             /v3/%zz                   | {}                         | 400 | the URL is malformed
             /health                   | {}                         | 405 | use GET
             /v3/kv/put                | ``                         | 400 | key is not provided
-            /v3/kv/put                | {'key':'a b'}              | 400 | key must be a text in base64, not a b
+            /v3/kv/put                | {'key':'a b'}              | 400 | key must be a base64 string, not a b
             /v3/kv/put                | {'key':'YQ==','key':'Yg=='} | 400 | key must be given only once
             /v3/kv/put                | {'key':'YQ==','lease':1.5} | 400 | lease must be a signed integer of 64 bits, not 1.5
             /v3/kv/put                | {'lease':'1e999999999'}    | 400 | lease must be a signed integer

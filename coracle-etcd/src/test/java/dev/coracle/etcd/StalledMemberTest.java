@@ -23,8 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Timeout(120)
 class StalledMemberTest {
-    private static final String BEHIND =
-            "UNAVAILABLE: this member does not keep up with its leader; use another member";
+    private static final String BEHIND = "UNAVAILABLE: this member is lagging behind its leader; use another member";
 
     private volatile CompletableFuture<Boolean> syncs = CompletableFuture.completedFuture(true);
 

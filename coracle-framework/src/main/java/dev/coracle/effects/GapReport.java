@@ -57,6 +57,6 @@ public final class GapReport {
     public String toString() {
         return gaps
                 + (problems.isEmpty() ? "" : "; not settled: " + problems)
-                + (hasGoneGroups ? "; groups that are gone were not compared" : "");
+                + (hasGoneGroups ? "; deleted groups were not compared" : "");
     }
 }

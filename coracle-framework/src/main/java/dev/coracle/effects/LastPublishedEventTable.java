@@ -80,8 +80,7 @@ final class LastPublishedEventTable {
                 : update(connection, sql + "= ?", last.toString(), row.source(), before);
         if (changed != 1) {
             throw new SQLTransactionRollbackException(
-                    "another transaction has changed the source " + row.source() + " in " + table
-                            + "; repeat the batch",
+                    "another transaction has changed the source " + row.source() + " in " + table + "; retry the batch",
                     SERIALIZATION_FAILURE);
         }
     }

@@ -107,7 +107,7 @@ public final class JacksonCodec<T> implements Codec.Plain<T>, Codec.LenientForRe
             throw refused(fault, e);
         }
         if (value == null) {
-            throw new IllegalArgumentException(name() + " " + fault + ": null is no value; see Codec.nullable");
+            throw new IllegalArgumentException(name() + " " + fault + ": null is not allowed; see Codec.nullable");
         }
         return value;
     }

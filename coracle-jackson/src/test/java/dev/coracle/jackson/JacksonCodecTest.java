@@ -96,7 +96,7 @@ class JacksonCodecTest {
         refuses(parcels, "", "Parcel cannot be read: No content");
         refuses(parcels, "{\"lines\":[", "Parcel.lines");
         refuses(parcels, "{} {}", "Parcel cannot be read: Trailing token");
-        refuses(parcels, "null", "Parcel cannot be read: null is no value");
+        refuses(parcels, "null", "Parcel cannot be read: null is not allowed");
     }
 
     @JsonIgnoreProperties(ignoreUnknown = true)

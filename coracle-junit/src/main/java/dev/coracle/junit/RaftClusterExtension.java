@@ -122,7 +122,7 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
         return members.stream()
                 .findFirst()
                 .orElseThrow(() -> new IllegalStateException(
-                        "no member runs: the test has stopped all of them, or has not begun"));
+                        "no member is running: the test has stopped all of them, or has not started"));
     }
 
     /**
@@ -161,7 +161,7 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
     public Raft<C, R, S> startAgain(Raft<C, R, S> stopped) throws Exception {
         if (members.contains(stopped)) {
             throw new IllegalArgumentException("node " + Long.toUnsignedString(stopped.id())
-                    + " runs: stop it before another one takes its place");
+                    + " is still running: stop it before another one takes its place");
         }
         return start(builder -> builder.join(any().raftAddress()).replaces(stopped.id()));
     }

@@ -102,8 +102,8 @@ public final class RaftHostExtension
     public RaftHost any() {
         return hosts.stream()
                 .findFirst()
-                .orElseThrow(() ->
-                        new IllegalStateException("no host runs: the test has stopped all of them, or has not begun"));
+                .orElseThrow(() -> new IllegalStateException(
+                        "no host is running: the test has stopped all of them, or has not started"));
     }
 
     /**
@@ -141,7 +141,7 @@ public final class RaftHostExtension
                         || hosts.stream().noneMatch(other -> other.groups().containsKey(group)))
                 .forEach(host -> host.replica(group, type).ifPresent(replicas::add));
         if (replicas.isEmpty()) {
-            throw new IllegalStateException("group: no replica of " + group + " runs; RaftHost.status tells why");
+            throw new IllegalStateException("group: no replica of " + group + " is running; RaftHost.status shows why");
         }
         replicas.forEach(RaftClusterExtension::awaitAcknowledged);
     }
@@ -183,7 +183,7 @@ public final class RaftHostExtension
                             >= hosts.size()) {
                 return;
             } else if (System.nanoTime() - deadlineNanos > 0) {
-                throw new IllegalStateException("the moves have not ended in time: " + status);
+                throw new IllegalStateException("the moves have not completed in time: " + status);
             }
             Thread.sleep(RaftClusterExtension.TICK_INTERVAL.toMillis());
         }

@@ -86,7 +86,7 @@ public final class StoreExtension
                         .start(member ->
                                 member.raftAddress("127.0.0.1:0").inMemory().tickInterval(Duration.ofMillis(20))));
             } catch (StartException | StorageException e) {
-                throw new IllegalStateException("the store does not start: " + e.getMessage(), e);
+                throw new IllegalStateException("the store failed to start: " + e.getMessage(), e);
             }
         }
         return stores.getLast();
@@ -157,7 +157,7 @@ public final class StoreExtension
         if (holders.isEmpty()) {
             throw new IllegalStateException(
                     "name: nobody holds \"" + name
-                            + "\"; take it away after the code under test has got it, for example from a test double that it calls");
+                            + "\"; take it away after the code under test has acquired it, for example from a test double that it calls");
         }
         holders.forEach(holder -> store.locks().free(name, holder.token()).join());
     }

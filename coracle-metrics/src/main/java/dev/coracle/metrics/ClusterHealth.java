@@ -67,7 +67,7 @@ final class ClusterHealth {
             // only the problems that the reachable members report about themselves.
             return new Verdict(
                     StatusSeverity.CRITICAL,
-                    "No majority in reach",
+                    "Majority unreachable",
                     "This member reaches " + running + " of " + voters + " voters. Either the others are down and"
                             + " nothing can be written, or it is cut off from them.",
                     reports.stream()
@@ -79,8 +79,9 @@ final class ClusterHealth {
         }
         if (condition(leader).severity() == StatusSeverity.CRITICAL) {
             return critical(
-                    leader.isRunning() ? "The leader is failing" : "The leader is out of reach",
-                    "Writes may fail until " + name(leader.member()) + " recovers or another member leads.");
+                    leader.isRunning() ? "The leader is failing" : "The leader is unreachable",
+                    "Writes may fail until " + name(leader.member())
+                            + " recovers or another member becomes the leader.");
         }
         int working = countVoters(report -> condition(report).works());
         String detail = "The leader is " + name(leader.member()) + ". Working voters: " + working + " of " + voters
@@ -144,7 +145,7 @@ final class ClusterHealth {
                     false);
         }
         if (!report.isAnswered()) {
-            return new Condition(StatusSeverity.WARNING, "Runs, but reports no status", true);
+            return new Condition(StatusSeverity.WARNING, "Running, but reports no status", true);
         }
         // A hung member and a full disk are reported only as warning messages, so recognize them by their text.
         if (report.warnings().stream().anyMatch(Phrase.HANGS::isIn)) {

@@ -109,13 +109,13 @@ final class EffectMeters {
         gauge("coracle.effects.timers", "Pending timers.", tags, () -> sum(EffectsStatus::timers));
         gauge(
                 "coracle.effects.timers.overdue.seconds",
-                "For how long a timer has been due without firing.",
+                "How long a timer has been due without firing.",
                 tags,
                 () -> sample().stream()
                         .mapToDouble(group -> group.overdue().toMillis() / 1e3)
                         .max()
                         .orElse(0));
-        gauge("coracle.effects.keys", "The keys of commands that are kept.", tags, () -> sum(EffectsStatus::keys));
+        gauge("coracle.effects.keys", "Retained idempotency keys.", tags, () -> sum(EffectsStatus::keys));
         gauge(
                 "coracle.effects.fill.ratio",
                 "How near the backlog, the timers or the keys are to their limit. At 1 commands or new keys are refused.",

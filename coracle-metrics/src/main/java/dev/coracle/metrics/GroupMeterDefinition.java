@@ -33,7 +33,7 @@ record GroupMeterDefinition(Kind kind, String name, String description, ToDouble
             new GroupMeterDefinition(
                     Kind.EVENTS,
                     "coracle.elections",
-                    "Elections that this member has called. A member that calls one after the other does not hear the leader.",
+                    "Elections that this member has started. Repeated elections mean that it cannot hear the leader.",
                     last -> last.activity().elections()),
             new GroupMeterDefinition(
                     Kind.INDEX,
@@ -49,7 +49,8 @@ record GroupMeterDefinition(Kind kind, String name, String description, ToDouble
             new GroupMeterDefinition(
                     Kind.AMOUNT,
                     "coracle.lag.entries",
-                    "Committed entries that this member has not applied, as far as the leader has told. Stale reads miss them.",
+                    "Committed entries that this member has not applied, according to the leader's last report."
+                            + " Stale reads miss them.",
                     MemberStatusCache::lag),
             new GroupMeterDefinition(
                     Kind.AMOUNT,

@@ -43,7 +43,7 @@ final class GroupTypeMeters {
                     group -> group.exists),
             new Count(
                     "coracle.groups.leading",
-                    "Groups that this host leads. The hosts should lead about equally many.",
+                    "Groups that this host leads. The hosts should lead similar numbers of groups.",
                     group -> group.now != null && group.now.leader() == group.now.id()),
             new Count(
                     "coracle.groups.leaderless",
@@ -66,7 +66,7 @@ final class GroupTypeMeters {
                     group -> group.stopped),
             new Count(
                     "coracle.groups.tolerating.no.failure",
-                    "Groups that this host leads, and that would lose their majority with one more voter.",
+                    "Groups that this host leads, and that would lose their majority if one more voter failed.",
                     group -> group.now != null && group.now.activity().vitals().toleratedFailures() == 0),
             new Count(
                     "coracle.groups.at.risk",

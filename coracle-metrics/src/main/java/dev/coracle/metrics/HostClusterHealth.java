@@ -69,7 +69,7 @@ final class HostClusterHealth {
         if (down > 0) {
             return new ClusterHealth.Verdict(
                     StatusSeverity.CRITICAL,
-                    down == 1 ? "A group does not serve" : down + " groups do not serve",
+                    down == 1 ? "A group is unavailable" : down + " groups are unavailable",
                     detail,
                     problems);
         }
@@ -102,9 +102,8 @@ final class HostClusterHealth {
             problems.add("groups that one more failure would stop: " + atRisk);
         }
         if (!hosts.reachesMajority()) {
-            problems.add(
-                    "this host reaches no majority of the hosts. Unless it is cut off itself, no group can be created, deleted or"
-                            + " moved, and no host can join");
+            problems.add("this host cannot reach a majority of the hosts. Unless it is cut off itself, no group can"
+                    + " be created, deleted or moved, and no host can join");
         }
         reports.forEach(report -> problems.addAll(hosts.problemsOf(report)));
         problems.removeIf(problem -> problem.contains(" is the leader according to ")

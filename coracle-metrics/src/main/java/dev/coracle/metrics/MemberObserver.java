@@ -205,7 +205,7 @@ public final class MemberObserver implements StorageObserver, RaftListener {
     public void onSnapshotReceived(long peer) {
         long from = memberOf(peer);
         increment(receivedSnapshots, from);
-        history.happened("a snapshot came from node " + Long.toUnsignedString(from));
+        history.happened("a snapshot was received from node " + Long.toUnsignedString(from));
     }
 
     @Override

@@ -129,7 +129,7 @@ public final class MonitoringEndpoints {
     private Response ready() {
         RaftStatus now = status.get();
         if (now == null) {
-            return member.hasStopped() ? live() : text(503, "the member does not take part yet, or hangs");
+            return member.hasStopped() ? live() : text(503, "the member has not joined yet, or hangs");
         }
         // Report a missing leader only if the member is also not ready. A host can be ready while the hosts' internal
         // Raft group has no leader, because the application's groups can still serve requests.
@@ -138,7 +138,7 @@ public final class MonitoringEndpoints {
         }
         long lag = MemberStatusCache.lag(now);
         if (lag > maxLag) {
-            return text(503, "the member is " + lag + " entries behind, and ready from " + maxLag + " on");
+            return text(503, "the member is " + lag + " entries behind, and must be within " + maxLag + " to be ready");
         }
         return now.isReady()
                 ? text(200, "the member is ready")

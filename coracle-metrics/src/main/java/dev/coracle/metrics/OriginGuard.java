@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OriginGuard {
     private static final Set<String> SAFE_METHODS = Set.of("GET", "HEAD", "OPTIONS");
-    private static final String RULE = "a page of another site must not do that";
+    private static final String RULE = "cross-site requests are not allowed";
 
     private OriginGuard() {}
 

@@ -53,8 +53,8 @@ final class PeerMeters {
                 tags);
         sent = gauge(
                 "etcd.network.snapshot.send.success",
-                "Snapshots sent to a member that was too far behind for the log. A member that needs one again and again"
-                        + " cannot keep up.",
+                "Snapshots sent to a member that was too far behind for the log. A member that needs one"
+                        + " repeatedly cannot keep up.",
                 registry,
                 tags);
         unsent = gauge(

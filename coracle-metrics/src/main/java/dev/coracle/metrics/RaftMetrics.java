@@ -115,7 +115,7 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
                 registry);
         gauge(
                 "etcd.server.is.leader",
-                "1 while this member leads. The sum over all members is 1, but for the moment of an election.",
+                "1 while this member leads. The sum over all members is 1, except during an election.",
                 now -> now.leader() == now.id() ? 1 : 0,
                 0,
                 registry);
@@ -146,7 +146,7 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
         }
         gauge(
                 "coracle.open.request.bytes",
-                "The size of the requests under way. At maxPendingBytes the member refuses further requests as overloaded.",
+                "The size of pending requests. At maxPendingBytes the member refuses further requests as overloaded.",
                 now -> now.activity().openRequestBytes(),
                 Double.NaN,
                 registry);
@@ -164,7 +164,7 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
         }
         counter(
                 "etcd.server.read.indexes.failed",
-                "Reads of this member's application that failed, most of them for want of a leader.",
+                "Reads of this member's application that failed, usually because there was no leader.",
                 last -> last.activity().failedReads(),
                 registry);
 
@@ -191,7 +191,8 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
                 registry);
         gauge(
                 "coracle.tolerated.failures",
-                "On the leader, how many more voters may fail. Voters that are silent or store entries late count as failed.",
+                "On the leader, how many more voters may fail. Voters that are unresponsive or store entries"
+                        + " late count as failed.",
                 now -> ifKnown(now.activity().vitals().toleratedFailures()),
                 Double.NaN,
                 registry);

@@ -33,7 +33,7 @@ final class RaftOperationMeters {
                 registry);
         writtenBytes = Counter.builder("etcd.disk.wal.write.bytes")
                 .description(
-                        "Bytes written to the log. If syncs are slow and this rate is low, the disk is to blame and not the load.")
+                        "Bytes written to the log. If syncs are slow and this rate is low, the disk is the cause, not the load.")
                 .tags(tags)
                 .register(registry);
         commits = timer(

@@ -79,7 +79,7 @@ final class ReplicaPlacementCache {
             } else if (!former.isEmpty() && !hosts.isEmpty()) {
                 hosts.stream()
                         .filter(host -> !former.contains(host))
-                        .forEach(host -> history.happened(group + " moves to node " + host));
+                        .forEach(host -> history.happened(group + " is moving to node " + host));
                 former.stream()
                         .filter(host -> !hosts.contains(host))
                         .forEach(host -> history.happened(group + " has left node " + host));

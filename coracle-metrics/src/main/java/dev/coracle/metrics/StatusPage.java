@@ -131,7 +131,7 @@ public final class StatusPage {
     private static String resource(String name) {
         try (InputStream in = StatusPage.class.getResourceAsStream(name)) {
             if (in == null) {
-                throw new IllegalStateException(name + " is missing in the jar");
+                throw new IllegalStateException(name + " is missing from the jar");
             }
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException e) {

@@ -114,12 +114,12 @@ public final class StoreMetrics implements MeterBinder, AutoCloseable {
     private void bindCapacity(MeterRegistry registry) {
         capacity(
                 "coracle.store.heap.bytes",
-                "An estimate of what the keys, values and leases take on the heap that has the least room left.",
+                "An estimate of the heap used by keys, values and leases on the member with the least free heap.",
                 StoreCapacity::heapUsedBytes,
                 registry);
         capacity(
                 "coracle.store.heap.limit.bytes",
-                "From how many coracle_store_heap_bytes on the store refuses to grow. A larger heap raises it.",
+                "The value of coracle_store_heap_bytes at which the store refuses to grow. A larger heap raises it.",
                 capacity -> capacity.heapLimitBytes() == 0 ? Double.NaN : (double) capacity.heapLimitBytes(),
                 registry);
         capacity(

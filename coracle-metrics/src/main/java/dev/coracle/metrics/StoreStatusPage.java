@@ -37,7 +37,7 @@ public final class StoreStatusPage {
     public static StatusPage of(Store store, MemberObserver observer) {
         Raft<?, ?, ?> member = store.member()
                 .orElseThrow(() -> new IllegalArgumentException(
-                        "store: it has connected to members, and only a member has a status page"));
+                        "store: this process is a client, and only a member has a status page"));
         return new StatusPage(member, observer, new StoreStatusPageSection(store, observer.history), false);
     }
 

@@ -32,10 +32,10 @@ class ClusterHealthTest {
             no-spare ok ok         | WARNING  | Degraded, survives no failure
             ok full dead           | CRITICAL | Too few working voters
             hangs hangs hangs      | CRITICAL | The leader is failing
-            dead ok ok             | CRITICAL | The leader is out of reach
+            dead ok ok             | CRITICAL | The leader is unreachable
             leaderless ok ok       | CRITICAL | No leader
             leaderless leaderless  | CRITICAL | No leader
-            ok dead dead learner   | CRITICAL | No majority in reach
+            ok dead dead learner   | CRITICAL | Majority unreachable
             """)
     void theVerdictFollowsTheMembers(String members, StatusSeverity severity, String headline) {
         ClusterHealth.Verdict verdict = new ClusterHealth(reports(members)).verdict();
@@ -120,10 +120,10 @@ class ClusterHealthTest {
             case "publisher-fails" ->
                 List.of(
                         "its replica of \"g\" warns: its publisher fails",
-                        "2 more replicas have warnings; the status of the groups has them");
+                        "2 more replicas have warnings; `cluster groups` lists them");
             case "replica-hangs" -> List.of("its replica of \"g\" warns: its state machine hangs; entry 5");
             case "replica-full" -> List.of("its replica of \"g\" warns: its disk is nearly full");
-            case "replica-stopped" -> List.of("its replica of \"g\" has stopped; the status of the groups says why");
+            case "replica-stopped" -> List.of("its replica of \"g\" has stopped; `cluster groups` shows the cause");
             case "full" -> List.of("its disk is nearly full");
             default -> List.of();
         };

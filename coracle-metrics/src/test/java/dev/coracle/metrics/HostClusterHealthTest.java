@@ -29,9 +29,9 @@ class HostClusterHealthTest {
             ok ok ok dead-learner                | Lff-        | WARNING  | Needs attention, survives one failure | 0
             ok ok ok                             | Lfs fLu fLf | WARNING  | Groups need attention                 | 2
             leaderless leaderless dead dead      | Lff- fL-f   | WARNING  | Degraded, survives no failure         | 2
-            ok ok ok ok                          | Lff- -sss   | CRITICAL | A group does not serve                | 0
-            ok ok dead                           | L-- --L     | CRITICAL | A group does not serve                | 0
-            ok ok ok                             | hff nnn Lss | CRITICAL | 3 groups do not serve                 | 0
+            ok ok ok ok                          | Lff- -sss   | CRITICAL | A group is unavailable                | 0
+            ok ok dead                           | L-- --L     | CRITICAL | A group is unavailable                | 0
+            ok ok ok                             | hff nnn Lss | CRITICAL | 3 groups are unavailable                 | 0
             """)
     void theVerdictIsAboutAllGroups(
             String members, String groups, StatusSeverity severity, String headline, int atRisk) {

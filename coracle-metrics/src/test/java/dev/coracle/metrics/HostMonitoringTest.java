@@ -119,7 +119,7 @@ class HostMonitoringTest {
 
         assertThat(page.get(StatusPage.DATA).join().body())
                 .contains("\"verdict\":{\"severity\":\"critical\"", "its replica of \\\"carts/2\\\" has stopped")
-                .contains("A group does not serve")
+                .contains("A group is unavailable")
                 .contains("\"count\":4,\"leading\":3,\"leaderless\":0,\"stopped\":1")
                 .contains("\"worst\":[{\"name\":\"carts/2\"");
         assertThat(page.get("/groups/carts/1").join().body()).contains("\"state\":\"running\"");

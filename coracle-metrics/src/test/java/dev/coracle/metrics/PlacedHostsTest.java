@@ -87,7 +87,7 @@ class PlacedHostsTest {
                 .matches(PlacementStatus::isSettled)
                 .matches(status -> status.hosts().stream().allMatch(host -> host.replicas() > 0)));
         any().backup(OutputStream.nullOutputStream());
-        awaitPage("\"severity\":\"ok\",\"headline\":\"Healthy\"", "Serving groups: 4 of 4", "moves to node 4");
+        awaitPage("\"severity\":\"ok\",\"headline\":\"Healthy\"", "Serving groups: 4 of 4", "is moving to node 4");
         varyHealthyScrapes();
         leaveAnEventUnpublished();
         stopOneGroup();
@@ -173,7 +173,7 @@ class PlacedHostsTest {
             assertThat(leaders(all, "cart")).isEqualTo(2);
         });
         minutes.atLeast(stopped, "ReplicasStopped", "GroupsNotLed");
-        awaitPage("A group does not serve", "\"carts/0\",\"severity\":\"critical\",\"condition\":\"Stopped\"");
+        awaitPage("A group is unavailable", "\"carts/0\",\"severity\":\"critical\",\"condition\":\"Stopped\"");
     }
 
     private void loseTwoHosts() {
@@ -196,7 +196,9 @@ class PlacedHostsTest {
                         .containsPattern(positive("coracle_groups_leaderless"))),
                 "NoLeader",
                 "GroupsWithoutLeader");
-        awaitPage("\"carts/1\",\"severity\":\"critical\",\"condition\":\"No majority\"", "no majority of the hosts");
+        awaitPage(
+                "\"carts/1\",\"severity\":\"critical\",\"condition\":\"No majority\"",
+                "cannot reach a majority of the hosts");
         Await.untilAsserted(() -> {
             synchronized (log) {
                 assertThat(log.list)

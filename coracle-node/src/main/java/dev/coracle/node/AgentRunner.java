@@ -313,7 +313,7 @@ public final class AgentRunner implements AutoCloseable {
                 if (thread.isAlive() && agent instanceof ApplicationCodeWorker application) {
                     application.abandon();
                     LOGGER.warn(
-                            "closing does not wait any longer for thread {}, which is at {}",
+                            "shutdown stopped waiting for thread {}, which is at {}",
                             thread.getName(),
                             List.of(thread.getStackTrace()));
                     break;

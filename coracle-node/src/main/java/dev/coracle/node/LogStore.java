@@ -134,7 +134,7 @@ public interface LogStore extends AutoCloseable {
         long bytes = (long) entry.payloadSize() + (context == null ? 0 : context.length);
         if (bytes > maxBytes) {
             throw new IllegalArgumentException("entry " + entry.index() + " has " + bytes
-                    + " bytes and must not exceed the " + maxBytes + " that the log takes");
+                    + " bytes and must not exceed the " + maxBytes + " that the log accepts");
         }
     }
 

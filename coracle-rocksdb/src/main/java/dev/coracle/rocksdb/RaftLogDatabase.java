@@ -154,7 +154,7 @@ final class RaftLogDatabase implements AutoCloseable {
         try {
             byte[] format = database.get(LogKeyEncoder.FORMAT).orElse(NO_FORMAT);
             if (!Arrays.equals(format, FORMAT)) {
-                throw new StorageException(directory + " is no log that this version reads: expected the format "
+                throw new StorageException(directory + " is not a log that this version reads: expected the format "
                         + text(FORMAT) + ", found " + text(format)
                         + ". Give the log a directory of its own, or start the version that wrote it");
             }
@@ -328,15 +328,14 @@ final class RaftLogDatabase implements AutoCloseable {
     private static StorageException failed(String what, Path directory, IOException cause) {
         return new StorageException(
                 "cannot " + what + " " + directory + ": " + cause
-                        + ". See what the system says about the disk and the permissions, then start again",
+                        + ". Check the disk and the file permissions, then restart the member",
                 cause);
     }
 
     private static StorageException failed(String what, Path directory, RocksDBException cause) {
         String text = String.valueOf(cause.getMessage());
         String message = "cannot " + what + " " + directory + ": " + text
-                + ". Nothing is tried again. See what the system says about the disk and the permissions, then start"
-                + " again";
+                + ". The operation is not retried. Check the disk and the permissions, then restart the member";
         // Use RocksDB's error message to detect that the database is already in use. The status code is not enough,
         // because it is the same for a lock that is already held and for a lock file that cannot be opened.
         if (text.contains("/LOCK: ") && !text.contains("open a file for lock")) {
@@ -346,7 +345,7 @@ final class RaftLogDatabase implements AutoCloseable {
             message = damaged(directory, text);
         } else if (RocksDbErrorClassifier.isDiskFull(cause)) {
             message = directory + " is on a full disk: " + text
-                    + ". What was acknowledged is safe. Free space, then start again";
+                    + ". Acknowledged writes are safe. Free space, then restart the member";
         }
         return new StorageException(message, cause);
     }
@@ -362,7 +361,7 @@ final class RaftLogDatabase implements AutoCloseable {
     }
 
     private static String damaged(Path directory, String what) {
-        return directory + " is damaged: " + what + ". Put back an exact copy of the directory, no older one; "
+        return directory + " is damaged: " + what + ". Put back an exact copy of the directory, never an older one; "
                 + REJOIN;
     }
 }

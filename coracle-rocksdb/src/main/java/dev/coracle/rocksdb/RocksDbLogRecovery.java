@@ -90,14 +90,14 @@ final class RocksDbLogRecovery {
                     return source.metadata();
                 } catch (StorageException | IOException e) {
                     lost = String.valueOf(e.getMessage());
-                    LOG.warn("the snapshot at {} is of no use: {}", record.index(), lost);
+                    LOG.warn("the snapshot at {} is unusable: {}", record.index(), lost);
                 }
             }
         }
         if (terms.baseIndex() > 0) {
             throw new StorageException("group " + group + " has its log from index " + (terms.baseIndex() + 1)
-                    + " on, and no sound snapshot that it goes on behind: " + lost
-                    + ". Restore the snapshot's file; " + RaftLogDatabase.REJOIN);
+                    + " on, and no intact snapshot that precedes it: " + lost + ". Restore the snapshot's file; "
+                    + RaftLogDatabase.REJOIN);
         }
         return SnapshotMetadata.EMPTY;
     }

@@ -122,7 +122,7 @@ public final class RocksDbLogStore implements LogStore {
             database.close();
             throw new StorageException(
                     "cannot read " + directory.resolve(IDENTITY) + ": " + e
-                            + ". See what the system says about the disk and the permissions, then start again",
+                            + ". Check the disk and the permissions, then restart the member",
                     e);
         }
     }
@@ -203,7 +203,7 @@ public final class RocksDbLogStore implements LogStore {
         try {
             return EtcdCodec.INSTANCE.entries().decode(bytes, 0, length);
         } catch (CodecException e) {
-            throw database.damaged("what should be an entry is none: " + e.getMessage());
+            throw database.damaged("an entry is invalid: " + e.getMessage());
         }
     }
 
@@ -432,11 +432,12 @@ public final class RocksDbLogStore implements LogStore {
     }
 
     private StorageException gone() {
-        return new StorageException(directory + " is gone, or another one has its name: somebody has removed, moved or"
-                + " replaced the log of this running node. It acknowledges nothing any more. If the directory"
-                + " was moved, put the same one back, no older copy, and start again. If it is lost, touch no other member's"
-                + " directory; while a majority of the others is up, remove this node from its cluster and let it join again"
-                + " with an empty directory");
+        return new StorageException(
+                directory + " is gone, or another one has its name: somebody has removed, moved or replaced the log of"
+                        + " this running node. It no longer acknowledges writes. If the directory was moved, put the"
+                        + " same one back, never an older copy, and restart the member. If it is lost, do not touch"
+                        + " any other member's directory; while a majority of the others is up, remove this node from"
+                        + " its cluster and let it join again with an empty directory");
     }
 
     @Override
@@ -500,8 +501,8 @@ public final class RocksDbLogStore implements LogStore {
             throw gone();
         } catch (IOException e) {
             throw new StorageException(
-                    "cannot tell how much space is left for " + directory + ": " + e
-                            + ". See what the system says about the disk, then start again",
+                    "cannot determine how much space is left for " + directory + ": " + e
+                            + ". Check the disk, then restart the member",
                     e);
         }
     }

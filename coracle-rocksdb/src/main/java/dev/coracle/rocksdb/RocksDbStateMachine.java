@@ -358,8 +358,8 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     private UncheckedIOException broke(Path directory, RocksDBException e) {
         String text = RocksDbErrorClassifier.isMisuse(e)
                 ? "RocksDB in " + directory
-                        + " takes no more writes, because it could not insert this one, or an earlier"
-                        + " one that was made with db() (" + e.getMessage() + "). Correct the state machine"
+                        + " accepts no more writes, because it could not insert this one, or an earlier one that was made with db() ("
+                        + e.getMessage() + "). Correct the state machine"
                 : explain(directory, e);
         UncheckedIOException failure = new StorageFailedException(text, new IOException(e));
         broken = failure;
@@ -378,7 +378,8 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
             return directory + " is damaged" + cause + "The checkpoint shares its files: remove this member, and let it"
                     + " join again with an empty directory";
         }
-        return "RocksDB cannot use " + directory + cause + "Check the disk and the permissions, then start again";
+        return "RocksDB cannot use " + directory + cause
+                + "Check the disk and the permissions, then restart the member";
     }
 
     /**

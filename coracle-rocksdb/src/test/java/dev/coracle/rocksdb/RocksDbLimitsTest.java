@@ -103,9 +103,9 @@ class RocksDbLimitsTest {
 
             assertThatThrownBy(() -> table.apply(command, ENTRY))
                     .isInstanceOf(UncheckedIOException.class)
-                    .hasMessageContaining("takes no more writes");
+                    .hasMessageContaining("accepts no more writes");
         }
-        assertThatThrownBy(() -> table.get("a")).hasMessageContaining("takes no more writes");
+        assertThatThrownBy(() -> table.get("a")).hasMessageContaining("accepts no more writes");
 
         table.close();
         table.open(Files.createDirectory(root.resolve("again")));

@@ -347,7 +347,8 @@ class RocksDbLogStoreTest {
                     .as("a bit of byte %d of %d", at, sound.length)
                     .isInstanceOf(StorageException.class)
                     .hasMessageContaining(directory() + " is damaged: ")
-                    .hasMessageContaining("Put back an exact copy of the directory, no older one; or remove this node");
+                    .hasMessageContaining(
+                            "Put back an exact copy of the directory, never an older one; or remove this node");
         }
         Files.write(log, Arrays.copyOf(sound, sound.length - 500));
         assertThat(recovered().entries())
@@ -394,7 +395,7 @@ class RocksDbLogStoreTest {
 
         assertThatThrownBy(() -> RocksDbLogStore.open(directory(), new MemorySnapshotStore(), SMALL))
                 .isInstanceOf(StorageException.class)
-                .hasMessageContaining("has its log from index 3 on, and no sound snapshot")
+                .hasMessageContaining("has its log from index 3 on, and no intact snapshot")
                 .hasMessageContaining("Restore the snapshot's file; or remove this node");
         assertThat(recovered().snapshot()).isEqualTo(snapshot(4, 1));
     }

@@ -38,7 +38,7 @@ public final class DirectoryConverter implements ITypeConverter<Path> {
             throw refusal(text, "has a ~, a variable or quotes, which only a shell expands" + remedy);
         }
         if (INVISIBLE.matcher(text).find()) {
-            throw refusal(text, "has outer spaces, or invisible or undecodable characters" + remedy);
+            throw refusal(text, "has leading or trailing spaces, or invisible or undecodable characters" + remedy);
         }
         return path;
     }

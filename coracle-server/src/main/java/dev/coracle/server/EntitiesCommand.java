@@ -196,7 +196,8 @@ public final class EntitiesCommand {
     static final class Repeat extends Change {
         @Override
         int run(EntityAdmin admin, PrintWriter out) {
-            return report(admin.repeat(id).join(), out, "Its pause is over. It stays parked if it fails again.");
+            return report(
+                    admin.repeat(id).join(), out, "The work will be retried now. It stays parked if it fails again.");
         }
     }
 
@@ -208,7 +209,7 @@ public final class EntitiesCommand {
     static final class Discard extends Change {
         @Override
         int run(EntityAdmin admin, PrintWriter out) {
-            return report(admin.discard(id).join(), out, "It is discarded.");
+            return report(admin.discard(id).join(), out, "The work was discarded.");
         }
     }
 

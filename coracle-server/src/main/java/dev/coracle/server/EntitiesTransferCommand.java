@@ -114,7 +114,7 @@ abstract class EntitiesTransferCommand implements Callable<Integer> {
                 // Unlike System.out, this stream reports a full disk or a closed pipe.
                 summary = transfer.exportTo(type, new FileOutputStream(FileDescriptor.out), progress("written"));
             } else if (Files.isRegularFile(file)) {
-                throw new IOException(file + " exists already; name another file, or move it away");
+                throw new IOException(file + " already exists; name another file, or move it away");
             } else {
                 summary = Files.exists(file) ? writeFile(transfer) : writeNewFile(transfer);
             }
@@ -214,7 +214,7 @@ abstract class EntitiesTransferCommand implements Callable<Integer> {
         @Override
         String run(EntityTransfer transfer) throws IOException {
             transfer.unfreeze(force);
-            return "The entities are not frozen any more.";
+            return "The entities are no longer frozen.";
         }
     }
 }

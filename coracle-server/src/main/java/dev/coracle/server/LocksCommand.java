@@ -92,8 +92,8 @@ public final class LocksCommand implements Callable<Integer> {
     public Integer call() {
         require(limit > 0, "--limit: " + limit + " must be greater than 0");
         require(token == null || name != null, "--free needs the lock's NAME, as in: locks billing --free " + token);
-        require(name == null || prefix.isEmpty(), "NAME and --prefix exclude each other: give one");
-        require(lease == null || name == null, "--revoke ends a lease with all its locks: give no NAME");
+        require(name == null || prefix.isEmpty(), "NAME and --prefix are mutually exclusive: give one");
+        require(lease == null || name == null, "--revoke ends a lease with all its locks: omit NAME");
         require(
                 lease == null || lease.matches("\\p{XDigit}{1,16}"),
                 "--revoke: the lease must be 1 to 16 hexadecimal digits, as it is listed");
@@ -140,7 +140,7 @@ public final class LocksCommand implements Callable<Integer> {
                             name == null
                                     ? "No lock is held."
                                     : LockReport.text(name) + " is free."
-                                            + (name.equals("list") ? " To list all locks, give no name." : ""));
+                                            + (name.equals("list") ? " To list all locks, omit the name." : ""));
         } else {
             LockReport.table(locks, Instant.now()).forEach(out()::println);
         }

@@ -156,7 +156,7 @@ class EntitiesCommandTest {
         assertThat(host.status("priced/1").orElseThrow().warnings()).anyMatch(text -> text.contains("frozen"));
         assertThat(run(0, "export priced " + output)).contains("Exported 105 items");
         assertThat(Files.readString(output)).contains("\"otherTypes\":[\"notes\"]", "2999-01-01T00:00:00Z", ":0.10}");
-        assertThat(run(1, "export priced " + output)).contains("exists already");
+        assertThat(run(1, "export priced " + output)).contains("already exists");
         assertThat(run(1, "import priced " + output)).contains("is not empty");
         assertThat(run(1, "unfreeze")).contains("--force");
         run(0, "unfreeze --force");
@@ -176,7 +176,10 @@ class EntitiesCommandTest {
         assertThat(json("show notes bob").get("state").isNull()).isTrue();
         assertThat(run(1, "effects --group notes --timers"))
                 .contains(
-                        "timers 2, keys 1", "messages that wait: 1", "parked timers and messages: 2", "entities show");
+                        "timers 2, keys 1",
+                        "messages waiting to run: 1",
+                        "parked timers and messages: 2",
+                        "entities show");
         assertThat(host.status("notes/0").orElseThrow().warnings())
                 .anyMatch(text -> text.contains("`coracle entities parked`"));
         var meters = new SimpleMeterRegistry();

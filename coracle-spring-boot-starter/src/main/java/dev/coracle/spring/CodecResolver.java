@@ -140,7 +140,7 @@ final class CodecResolver {
         ResolvableType type = types.getGeneric(parameter);
         Class<?> values = type.resolve();
         if (values == null) {
-            throw new IllegalArgumentException(owner + " leaves the type of its " + role + " open: " + advice);
+            throw new IllegalArgumentException(owner + " does not specify the type of its " + role + ": " + advice);
         }
         Codec<?> bean = beans.<Codec<?>>getBeanProvider(ResolvableType.forClassWithGenerics(Codec.class, type))
                 .getIfAvailable();

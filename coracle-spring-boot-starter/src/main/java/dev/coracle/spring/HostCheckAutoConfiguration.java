@@ -30,7 +30,7 @@ class HostCheckAutoConfiguration {
                 throw new MemberNotStartedException(
                         "the Raft host",
                         new IllegalArgumentException(shards + ": needs a host; set " + enabled
-                                + " to true, or to false if this process is to run none"));
+                                + " to true, or to false if this process should not run one"));
             }
         };
     }

@@ -77,7 +77,7 @@ record MemberHealth(boolean isUp, Map<String, Object> details) {
         try {
             status = statusAsync.get().get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            return down(id, "it does not take part yet, or hangs");
+            return down(id, "it has not joined yet, or hangs");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return down(id, "the check was interrupted");

@@ -5,6 +5,6 @@ final class MemberNotStartedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     MemberNotStartedException(String subject, Exception cause) {
-        super(subject + " does not start: " + cause.getMessage(), cause);
+        super(subject + " failed to start: " + cause.getMessage(), cause);
     }
 }

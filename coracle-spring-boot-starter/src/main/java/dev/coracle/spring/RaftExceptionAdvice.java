@@ -154,15 +154,15 @@ class RaftExceptionAdvice {
 
     private static String detail(RaftException failure) {
         if (failure.kind() == RaftException.Kind.RESULT_GONE) {
-            return "The request was carried out when it was sent before. Its result is not known any more.";
+            return "The request was already processed, but its result is no longer available.";
         }
         if (String.valueOf(failure.getMessage()).startsWith(REUSED_KEY)) {
-            return "The request's key was already used for another request. Give each request a key of its own.";
+            return "The idempotency key was already used for another request. Use a unique key for each request.";
         }
         return switch (failure.certainty()) {
-            case NOT_DONE -> "The request has changed nothing, and would fail again.";
-            case RETRY -> "The request has changed nothing. It may be sent again.";
-            case UNKNOWN -> "It is not known whether the request was carried out. Look before you send it again.";
+            case NOT_DONE -> "The request had no effect, and would fail again.";
+            case RETRY -> "The request had no effect, and can be retried.";
+            case UNKNOWN -> "The outcome of the request is unknown. Check the result before you retry.";
         };
     }
 }

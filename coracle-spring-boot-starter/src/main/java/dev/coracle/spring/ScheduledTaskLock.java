@@ -176,8 +176,8 @@ final class ScheduledTaskLock {
             Op.Txn release = isPositive(rest) ? keepFor(rest) : Op.when(isOwn()).then(Op.delete(span));
             if (!run("release", release).succeeded()) {
                 LOG.warn(
-                        "the lock {} ended before its task, which another process may have run meanwhile; raise its"
-                                + " lockAtMostFor of {}",
+                        "the lock {} expired before its task finished, so another process may have run the task"
+                                + " meanwhile; raise its lockAtMostFor of {}",
                         key,
                         lockConfiguration.getLockAtMostFor());
             }

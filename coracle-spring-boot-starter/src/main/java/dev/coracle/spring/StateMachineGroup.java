@@ -48,8 +48,8 @@ final class StateMachineGroup {
      */
     private StateMachine<Object, Object> once(StateMachine<Object, Object> machine) {
         if (machineUsed.getAndSet(true)) {
-            String text = "the state machine bean has run before, and a replica needs a new machine;"
-                    + " restart the application, or declare a GroupType bean instead";
+            String text = "the state machine bean has run before, and a replica needs a new instance; restart the"
+                    + " application, or declare a GroupType bean instead";
             var unused = replica.thenCompose(Raft::stopped).thenAccept(reason -> {
                 if (reason.kind() == StopReason.Kind.REMOVED) {
                     replaced.complete(new StopReason(StopReason.Kind.FAILED, text, null));
@@ -103,7 +103,7 @@ final class StateMachineGroup {
             throw new IllegalStateException(stopped.getMessage() + ". "
                     + (repairs
                             ? repair(host)
-                            : "This application ends before `cluster repair` can reach it. To drop a damaged replica, start it once with "
+                            : "This application exits before `cluster repair` can reach it. To drop a damaged replica, start it once with "
                                     + HostProperties.PREFIX + ".repair=true"));
         } finally {
             // Cancel the future, so that the background thread stops polling for the replica.
@@ -135,7 +135,7 @@ final class StateMachineGroup {
             String reason = whyWaiting(host);
             if (polls % POLLS_PER_LOG_LINE == 0) {
                 LoggerFactory.getLogger(StateMachineGroup.class)
-                        .warn("the application waits for the replica of its state machine: {}", reason);
+                        .warn("the application is waiting for the replica of its state machine: {}", reason);
             }
             CompletableFuture.delayedExecutor(POLL_MILLIS, TimeUnit.MILLISECONDS)
                     .execute(() -> poll(host, polls + 1));

@@ -34,7 +34,7 @@ class StatusEndpoint {
     private static final Response NO_MEMBER = new Response(
             404,
             "text/plain; charset=utf-8",
-            "this process is no member of a store; open the status page of a member\n");
+            "this process is not a member of a store; open the status page of a member\n");
 
     private final @Nullable StatusPage ofApplication;
     private final @Nullable StoreStatusPageSupplier store;

@@ -61,8 +61,8 @@ public final class StoreLockProvider implements ExtensibleLockProvider, AutoClos
             long left = runs.close(PATIENCE);
             if (left > 0) {
                 LOG.warn(
-                        "{} ShedLock locks were not released within {} s of the shutdown, and may stay taken for their"
-                                + " lockAtMostFor; let their tasks end upon an interrupt",
+                        "{} ShedLock locks were not released within {} s of the shutdown, and may stay locked for"
+                                + " their lockAtMostFor; let their tasks stop when interrupted",
                         left,
                         PATIENCE.toSeconds());
             }

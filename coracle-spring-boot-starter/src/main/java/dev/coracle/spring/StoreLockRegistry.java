@@ -37,8 +37,8 @@ public final class StoreLockRegistry implements LockRegistry {
         if (lockKey instanceof CharSequence || lockKey instanceof Number || lockKey instanceof UUID) {
             return store.lock(lockKey.toString());
         }
-        throw new IllegalArgumentException("lockKey: " + lockKey + " is a "
-                + lockKey.getClass().getName() + ", and must be a text, a number, a UUID or a constant of an enum;"
-                + " pass a text that is the same in all processes");
+        throw new IllegalArgumentException(
+                "lockKey: " + lockKey + " is a " + lockKey.getClass().getName()
+                        + ", and must be a string, a number, a UUID or an enum constant; pass a string that is the same in all processes");
     }
 }

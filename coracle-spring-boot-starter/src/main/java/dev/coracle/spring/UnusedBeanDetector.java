@@ -50,7 +50,7 @@ record UnusedBeanDetector(
                         check(
                                 StateMachine.class,
                                 name -> isInjected(name) || !beans.isSingleton(name),
-                                "the starter runs only the one or the primary bean of that type"),
+                                "the starter runs only the single or primary bean of that type"),
                         check(
                                 Codec.class,
                                 name -> isInjected(name) || fitsCommands(name),
@@ -71,12 +71,13 @@ record UnusedBeanDetector(
                         check(
                                 StorageObserver.class,
                                 name -> runs && isChosen(StorageObserver.class, name),
-                                "a host, or the member of a state machine bean, takes the one or the primary bean of that type"),
+                                "a host, or the member of a state machine bean, uses the single or primary bean of that type"),
                         check(
                                 RequestObserver.class,
                                 name -> (runs || parts.client() || parts.store())
                                         && isChosen(RequestObserver.class, name),
-                                "only what the starter opens takes it, if it is the one or the primary bean of that type"))
+                                "it applies only to members and clients that the starter creates, if it is the single or"
+                                        + " primary bean of that type"))
                 .flatMap(List::stream)
                 .toList();
     }

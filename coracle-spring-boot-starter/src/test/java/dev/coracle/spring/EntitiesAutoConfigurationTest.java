@@ -233,7 +233,7 @@ class EntitiesAutoConfigurationTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            in-memory=true                                 | bean first does not start: it needs hosts; set coracle.host.enabled
+            in-memory=true                                 | bean first failed to start: it needs hosts; set coracle.host.enabled
             host.enabled=true host.shards.notes=2          | coracle.host.entity-shards.notes: is missing
             host.enabled=true host.entity-shards.notes=0   | coracle.host.entity-shards.notes: 0 must be at least 1
             host.enabled=true host.entity-shards.note=2    | an EntityType bean, which is one of [notes, pageCounts]

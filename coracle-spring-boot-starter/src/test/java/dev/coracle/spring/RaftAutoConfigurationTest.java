@@ -162,7 +162,7 @@ class RaftAutoConfigurationTest {
     @Test
     void errorsNameThePropertyTheValueAndTheRule() {
         assertThat(failure("coracle.raft-address=7000", "coracle.in-memory=true"))
-                .isEqualTo("the Raft member does not start: coracle.raft-address: 7000 must be host:port");
+                .isEqualTo("the Raft member failed to start: coracle.raft-address: 7000 must be host:port");
         assertThat(failure("coracle.raft-address=127.0.0.1:0"))
                 .endsWith(": coracle.data-directory: is missing; set it, or set coracle.in-memory"
                         + " for a member that keeps nothing");
@@ -421,7 +421,7 @@ class RaftAutoConfigurationTest {
     void aTypeWithoutACodecIsNamed() {
         bare.run(context -> {
             assertThat(refusal(() -> new CodecResolver(context.getBeanFactory(), new Odd<String>()).commands()))
-                    .contains("Odd leaves the type of its commands open");
+                    .contains("Odd does not specify the type of its commands");
             assertThat(refusal(() -> new CodecResolver(context.getBeanFactory(), new Odd<String>() {}).results()))
                     .startsWith("the results of the state machine need a bean of type Codec<java.lang.Thread>");
         });

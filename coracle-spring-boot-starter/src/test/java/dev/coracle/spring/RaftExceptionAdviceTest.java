@@ -131,7 +131,7 @@ class RaftExceptionAdviceTest {
             assertThat(answer.getStatus()).isEqualTo(400);
             assertThat(answer.getContentType()).isEqualTo("application/problem+json");
             assertThat(answer.getContentAsString())
-                    .contains("\"kind\":\"TOO_LARGE\"", "\"certainty\":\"NOT_DONE\"", "The request has changed nothing")
+                    .contains("\"kind\":\"TOO_LARGE\"", "\"certainty\":\"NOT_DONE\"", "The request had no effect")
                     .doesNotContain("5 bytes");
             assertThat(answer.getHeader(HttpHeaders.RETRY_AFTER)).isNull();
         }

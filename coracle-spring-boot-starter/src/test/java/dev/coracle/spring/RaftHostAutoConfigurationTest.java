@@ -242,7 +242,7 @@ class RaftHostAutoConfigurationTest {
         hosted.withPropertyValues("coracle.host.enabled=false")
                 .run(context -> assertThat(context).hasSingleBean(Raft.class).doesNotHaveBean(RaftHost.class));
         hosted.run(context -> assertThat(description(context.getStartupFailure()))
-                .startsWith("the Raft host does not start: ")
+                .startsWith("the Raft host failed to start: ")
                 .contains(folder.toString(), "single member"));
     }
 

@@ -187,7 +187,7 @@ class StoreAutoConfigurationTest {
                 .run(context -> assertThat(new StartFailureAnalyzer()
                                 .analyze(context.getStartupFailure())
                                 .getDescription())
-                        .startsWith("the store does not start: ")
+                        .startsWith("the store failed to start: ")
                         .contains("coracle.store." + error));
     }
 

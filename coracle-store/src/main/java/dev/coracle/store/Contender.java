@@ -53,13 +53,14 @@ public record Contender(
         return switch (origin) {
             case NAMED -> Optional.empty();
             case SHEDLOCK ->
-                Optional.of("ShedLock does not stop a task that has lost its lock, so the task may run twice at once.");
+                Optional.of(
+                        "ShedLock does not stop a task that has lost its lock, so the task may run twice concurrently.");
             case UNKNOWN ->
                 lease == 0
-                        ? Optional.of("The key has no lease, so nothing tells whoever has put it that it is gone.")
+                        ? Optional.of("The key has no lease, so its owner is not notified of its deletion.")
                         : Optional.of(
-                                "The holder has not said who it is, and may never notice that it has lost the lock."
-                                        + " It notices when its lease " + Long.toHexString(lease)
+                                "The holder has not identified itself, and may never notice that it has lost the lock. It"
+                                        + " notices when its lease " + Long.toHexString(lease)
                                         + " is revoked, which also takes all its other locks and keys on that lease.");
         };
     }

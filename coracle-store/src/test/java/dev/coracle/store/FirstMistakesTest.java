@@ -26,7 +26,7 @@ class FirstMistakesTest {
     void severalAddressesInOneText() {
         for (String list : List.of("127.0.0.1:1,127.0.0.1:2", "[::1]:1,[::1]:2")) {
             assertThatThrownBy(() -> Store.connect(list))
-                    .hasMessageEndingWith(list + " must be one host:port; give each address as an argument of its own");
+                    .hasMessageEndingWith(list + " must be one host:port; give each address as a separate argument");
         }
     }
 

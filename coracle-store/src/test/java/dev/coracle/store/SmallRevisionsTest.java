@@ -80,11 +80,11 @@ class SmallRevisionsTest {
         assertThat(large).isGreaterThan(LIMIT);
         assertThatThrownBy(() -> recover("second", StoreRevisions.SMALL))
                 .isInstanceOf(StartException.class)
-                .hasMessageContaining("they must not fall");
+                .hasMessageContaining("they must not decrease");
         assertThatThrownBy(
                         () -> StoppedMember.restore(backupOf("second"), folder.resolve("third"), StoreRevisions.SMALL))
                 .isInstanceOf(StartException.class)
-                .hasMessageContaining("they must not fall");
+                .hasMessageContaining("they must not decrease");
         assertThat(write("second", false)).isEqualTo(large + 1);
         StoppedMember.restore(backupOf("second"), folder.resolve("third"));
     }
@@ -130,7 +130,7 @@ class SmallRevisionsTest {
                 client.restore(replacementOf(host));
                 assertThat(store.keys().put(Op.put("l", "")).join().revision()).isGreaterThan(LIMIT);
                 assertThatThrownBy(() -> client.restore(replacementOf(host).revisions(StoreRevisions.SMALL)))
-                        .hasMessageContainingAll("nothing was restored", "they must not fall");
+                        .hasMessageContainingAll("nothing was restored", "they must not decrease");
             }
         }
     }

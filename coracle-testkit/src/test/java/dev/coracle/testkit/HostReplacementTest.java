@@ -211,7 +211,7 @@ class HostReplacementTest {
 
         until(() -> isReady(1) && isReady(2));
         assertThat(status(2).leader()).isZero();
-        assertThat(status(2).warnings()).anyMatch(text -> text.contains("until a majority of the hosts runs"));
+        assertThat(status(2).warnings()).anyMatch(text -> text.contains("until a majority of the hosts is running"));
         assertAllServe();
     }
 
@@ -244,7 +244,7 @@ class HostReplacementTest {
         processes.run(Duration.ofSeconds(2));
         assertThatThrownBy(() ->
                         client.client("carts/0", TYPE).propose("add items 1").join())
-                .hasMessageContaining("no room");
+                .hasMessageContaining("no space");
 
         client.delete("old").join();
         for (int i = 0; i < 3; i++) {

@@ -62,7 +62,7 @@ class PlacementSimulationTest {
             List.of(1, 2).forEach(hosts::crash);
             CompletableFuture<PlacementStatus> status = hosts.host(0).placement();
             assertThat(hosts.runUntil(status::isDone, Duration.ofSeconds(3))).isTrue();
-            assertThat(status.join().obstacles().get(0)).contains("no majority");
+            assertThat(status.join().obstacles().get(0)).contains("cannot reach a majority");
         }
     }
 }

@@ -77,7 +77,7 @@ class SlowPublisherTest {
     void anyFinishedBatchShowsThatThePublisherWorks(String group, long seconds) {
         emit(group, seconds);
         emit("set/0", 22);
-        assertThatThrownBy(this::delete).hasMessageContaining("still leaving");
+        assertThatThrownBy(this::delete).hasMessageContaining("still being delivered");
         assertThat(delete()).isEmpty();
     }
 

@@ -131,7 +131,7 @@ class StalledMemberTest {
 
             assertThat(behind.join().isValid()).isTrue();
             assertThat(blocking).isNotDone();
-            assertThatThrownBy(held::close).hasMessageContaining("learned nothing current");
+            assertThatThrownBy(held::close).hasMessageContaining("received no up-to-date response");
         }
     }
 }

@@ -344,7 +344,7 @@ public final class FileSnapshotStore implements SnapshotStore {
         public int read(byte[] target, int offset, int length) throws IOException {
             if (position == end && length > 0) {
                 if (checksum.value() != expected) {
-                    throw new IOException("the snapshot was sound when it was opened, and its data are others now");
+                    throw new IOException("the snapshot was intact when it was opened, but its data has changed since");
                 }
                 return -1;
             }
@@ -429,7 +429,7 @@ public final class FileSnapshotStore implements SnapshotStore {
                 }
             } catch (IOException e) {
                 // The file will be deleted the next time that the log is opened.
-                LOG.warn("cannot delete {}, which is of no use any more: {}", temporary, e.toString());
+                LOG.warn("cannot delete {}, which is no longer needed: {}", temporary, e.toString());
             }
         }
 

@@ -137,7 +137,7 @@ final class LogReplay {
             endsInterrupted = true;
         }
         requireEnd(state.commit(), "which are committed");
-        requireEnd(records.provenIndex(), "which sound records behind the damage know as committed");
+        requireEnd(records.provenIndex(), "which intact records after the damage mark as committed");
     }
 
     private boolean next() throws StorageException {
@@ -187,12 +187,12 @@ final class LogReplay {
                 return new Recovered(state, found, log.terms.listBehind(found.id()), log.lastIndex());
             }
         }
-        throw new StorageException(records.segment().path().getParent()
-                + " cannot be used: its log begins behind index " + log.baseIndex() + " and is committed up to "
-                + state.commit() + ", but of the snapshots " + candidates + " none in between is there and sound in "
-                + files.directory() + (damaged.isEmpty() ? "" : "; damaged are " + damaged)
-                + ". Restore the snapshot's file, or remove this node from the cluster and let it"
-                + " join again under a new id with an empty directory");
+        throw new StorageException(records.segment().path().getParent() + " cannot be used: its log begins after index "
+                + log.baseIndex() + " and is committed up to " + state.commit() + ", but of the snapshots " + candidates
+                + " none in between is present and intact in " + files.directory()
+                + (damaged.isEmpty() ? "" : "; damaged are " + damaged)
+                + ". Restore the snapshot's file, or remove this node from the cluster and let it join again"
+                + " under a new id with an empty directory");
     }
 
     /**

@@ -346,7 +346,7 @@ final class MultiSegmentReader {
             throw StorageExceptionFactory.corrupt(
                     segment.path(),
                     end,
-                    "a record, as sound ones follow at offset " + proven + ", further on than the " + maxBatchBytes
+                    "a record, as intact ones follow at offset " + proven + ", further on than the " + maxBatchBytes
                             + " bytes of one batch",
                     damage);
         }

@@ -107,8 +107,8 @@ final class SegmentDirectory {
     static void requireSpace(Disk disk, Path directory, long bytes, String what) throws IOException, StorageException {
         long usable = disk.usableSpace(directory);
         if (usable < bytes) {
-            throw new StorageException("the disk of " + directory + " has no room for " + what + ": " + usable
-                    + " bytes are left. Free at least " + (bytes - usable) + " more, then start again");
+            throw new StorageException("the disk of " + directory + " has no space for " + what + ": " + usable
+                    + " bytes are left. Free at least " + (bytes - usable) + " more, then restart the member");
         }
     }
 

@@ -317,7 +317,7 @@ final class SegmentReader {
             return false;
         }
         if (!isLength(length, false)) {
-            damage = "a length of " + Long.toHexString(length) + ", which nobody writes";
+            damage = "a length of " + Long.toHexString(length) + ", which is invalid";
             return false;
         }
         load(position, LENGTH_BYTES + (int) bytes + padding);

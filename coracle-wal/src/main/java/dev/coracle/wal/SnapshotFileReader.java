@@ -157,7 +157,7 @@ final class SnapshotFileReader {
         long length = varint(limit);
         if (length < 0 || length > limit - position) {
             throw new DamagedException("a field of " + Long.toUnsignedString(length) + " bytes at offset " + position
-                    + " does not fit the " + (limit - position) + " left: it was cut short");
+                    + " does not fit the " + (limit - position) + " left: it was truncated");
         }
         return position + length;
     }
@@ -206,6 +206,6 @@ final class SnapshotFileReader {
     }
 
     private DamagedException notProtobuf() {
-        return new DamagedException("it is no protobuf at offset " + position);
+        return new DamagedException("it is not valid protobuf at offset " + position);
     }
 }

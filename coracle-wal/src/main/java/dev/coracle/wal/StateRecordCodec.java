@@ -41,7 +41,7 @@ final class StateRecordCodec extends Codec<HardState> {
             }
         }
         if (term == 0) {
-            throw in.malformed("HardState.term", "0 is no term that is saved");
+            throw in.malformed("HardState.term", "0 is not a valid stored term");
         }
         return new HardState(term, vote, commit);
     }

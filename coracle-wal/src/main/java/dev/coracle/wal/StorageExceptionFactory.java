@@ -14,9 +14,9 @@ final class StorageExceptionFactory {
      */
     static StorageException corrupt(Path file, long offset, String expected, String found) {
         return new StorageException(file + " is corrupt at offset " + offset + ": expected " + expected + ", found "
-                + found
-                + ". Committed entries may be lost, so this node must not go on with it: put back an exact copy of the files, no older one, or"
-                + " remove this node from the cluster and let it join again under a new id with an empty directory");
+                + found + ". Committed entries may be lost, so this node must not use this log: put back an exact copy"
+                + " of the files, never an older one, or remove this node from the cluster and let it join"
+                + " again under a new id with an empty directory");
     }
 
     /** Creates the exception for a failed file operation. */
@@ -24,25 +24,24 @@ final class StorageExceptionFactory {
         if (cause instanceof AccessDeniedException denied) {
             return new StorageException(
                     "cannot " + what + " " + path + ": no permission for " + denied.getFile()
-                            + ". The process must be able to read and write it, and the directories above it to list;"
-                            + " correct owner or mode, then start again",
+                            + ". The process must be able to read and write it, and to list its parent directories;"
+                            + " correct the owner or mode, then restart the member",
                     cause);
         }
         return new StorageException(
                 "cannot " + what + " " + path + ": " + cause.getMessage()
-                        + ". Nothing is tried again on this file: see what the system says about the disk, then start"
-                        + " again",
+                        + ". The operation is not retried: check the system log for disk errors, then restart the member",
                 cause);
     }
 
     /** Creates the exception for a log that was deleted, moved or replaced while it was open. */
     static StorageException gone(Path file, IOException cause) {
         return new StorageException(
-                file + " is gone, or another file has its name: somebody has removed, moved or replaced the log of this"
-                        + " running node. It acknowledges nothing any more. If the files were moved, put the"
-                        + " same ones back, no older copy, and start again. If they are lost, touch no other member's"
-                        + " directory; while a majority of the others is up, remove this node from the cluster and let it"
-                        + " join again with an empty directory",
+                file + " is gone, or another file has its name: somebody has removed, moved or replaced the log of"
+                        + " this running node. It no longer acknowledges writes. If the files were moved, put the same"
+                        + " ones back, never an older copy, and restart the member. If they are lost, do not touch any"
+                        + " other member's directory; while a majority of the others is up, remove this node from the"
+                        + " cluster and let it join again with an empty directory",
                 cause);
     }
 

@@ -375,7 +375,7 @@ public final class WalLogStore implements LogStore {
             } else if (writer.flushedOffset() > syncedOffset) {
                 // Fail the log permanently, because unsynced records may have been lost. On NFS, this disk-full error
                 // may really come from the earlier write of those records, and the next sync would not report it again.
-                throw new IOException("the disk got full while records were not synced (" + e.getMessage() + ")", e);
+                throw new IOException("the disk filled up before records were synced (" + e.getMessage() + ")", e);
             }
             return false;
         }
@@ -407,11 +407,11 @@ public final class WalLogStore implements LogStore {
         if (room == waitsForRoom) {
             waitsForRoom = !room;
             if (room) {
-                LOG.info("{} has room again and goes on", directory);
+                LOG.info("{} has free space again, and resumes writing", directory);
             } else {
                 LOG.warn(
-                        "{} is on a full disk, and all space that was taken before is used up: nothing is acknowledged"
-                                + " until at least {} bytes are free",
+                        "{} is on a full disk, and all preallocated space is used up: nothing is acknowledged until"
+                                + " at least {} bytes are free",
                         directory,
                         bytes + GROWTH_RESERVE_BYTES);
             }
@@ -749,8 +749,8 @@ public final class WalLogStore implements LogStore {
         } else if (isFull()) {
             first = new StorageException(
                     directory + " is on a full disk, and " + segments.getLast().path() + " cannot grow: "
-                            + cause.getMessage() + ". What was acknowledged is safe. Free at least "
-                            + (options.lowSpaceBytes() + options.segmentBytes()) + " bytes, then start again",
+                            + cause.getMessage() + ". Acknowledged writes are safe. Free at least "
+                            + (options.lowSpaceBytes() + options.segmentBytes()) + " bytes, then restart the member",
                     cause);
         }
         failure = first;
@@ -768,7 +768,9 @@ public final class WalLogStore implements LogStore {
     /** Fails the log permanently after a bug or an out-of-memory error left a record half written. */
     private void poisonHalfWritten(Throwable cause) {
         failure = new StorageException(
-                "a record of " + segments.getLast().path() + " was written by half: " + cause + ". Start again", cause);
+                "a record of " + segments.getLast().path() + " was only partly written: " + cause
+                        + ". Restart the member",
+                cause);
     }
 
     static byte @Nullable [] arrayOrNull(@Nullable Bytes bytes) {

@@ -264,14 +264,14 @@ final class WalMaintenanceWorker implements Agent {
         boolean now = hasSpace();
         if (spacious && !now) {
             LOG.warn(
-                    "the disk of {} is nearly full, {} bytes are left: what is under way goes on, new proposals are"
-                            + " refused until there is room for a segment of {} bytes and {} bytes more",
+                    "the disk of {} is nearly full, {} bytes are left: pending writes continue, but new"
+                            + " proposals are refused until there is space for a segment of {} bytes and {} bytes more",
                     directory,
                     usableBytes,
                     options.segmentBytes(),
                     options.lowSpaceBytes());
         } else if (now && !spacious) {
-            LOG.info("the disk of {} has room again, {} bytes", directory, usableBytes);
+            LOG.info("the disk of {} has free space again, {} bytes", directory, usableBytes);
         }
         spacious = now;
     }
@@ -390,7 +390,7 @@ final class WalMaintenanceWorker implements Agent {
         try {
             disk.delete(path);
         } catch (IOException e) {
-            LOG.warn("cannot delete {}, which is of no use any more: {}", path, e.toString());
+            LOG.warn("cannot delete {}, which is no longer needed: {}", path, e.toString());
         }
     }
 

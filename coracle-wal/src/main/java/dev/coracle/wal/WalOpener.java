@@ -71,8 +71,8 @@ final class WalOpener {
         LastSyncedPosition own = records.ownMark();
         if (own == null && !isNew(records, recovered)) {
             LOG.warn(
-                    "{} was last written by another program, or lost {}: what is behind its damage, if there is any, says"
-                            + " less than usual about whether a crash left it",
+                    "{} was last written by another program, or lost {}: damage at its end cannot reliably be"
+                            + " distinguished from a torn write",
                     directory,
                     SyncPositionFile.pathOf(directory));
         }
@@ -133,6 +133,9 @@ final class WalOpener {
         } else {
             last.file().truncate(tail.offset());
         }
-        LOG.warn("cut a torn tail, which a crash leaves and nobody was promised: {}; kept as {}", tail, copy);
+        LOG.warn(
+                "truncated a torn tail, which a crash left and which was never acknowledged: {}; kept as {}",
+                tail,
+                copy);
     }
 }

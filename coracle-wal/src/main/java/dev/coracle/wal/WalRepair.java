@@ -81,7 +81,7 @@ public final class WalRepair {
         }
         if (!named && disk.exists(parent.resolve(IDENTITY))) {
             throw new StorageException(location.log() + " is a part of the data directory " + parent
-                    + ": a node must not lose its log and stay who it is. Name the whole directory");
+                    + ": a node must not lose its log but keep its identity. Name the whole directory");
         }
     }
 

@@ -88,7 +88,7 @@ public final class WalVerify {
     /** Returns the report for a log that could not be read. It is unknown whether such a log is damaged. */
     private static Report unreadable(List<String> before, StorageException e) {
         List<String> all = new ArrayList<>(before);
-        all.add("unreadable, so it may be sound or not: " + e.getMessage());
+        all.add("unreadable, so its integrity is unknown: " + e.getMessage());
         return new Report(WalVerdict.DAMAGED, true, all);
     }
 
@@ -104,8 +104,9 @@ public final class WalVerify {
                 .id();
         TornTail tail = records.tornTail();
         if (tail != null) {
-            lines.add("torn tail: " + tail + ". Nobody was promised it; opening the log cuts it off. A log that is"
-                    + " being written looks like that at times");
+            lines.add(
+                    "torn tail: " + tail
+                            + ". It was never acknowledged; opening the log truncates it. A log that is being written can also look like this");
         }
         lines.add((damagedSnapshots ? "usable, but not sound: " : "sound: ") + segments.size()
                 + (segments.size() == 1 ? " segment, " : " segments, ")

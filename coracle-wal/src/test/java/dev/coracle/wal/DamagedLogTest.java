@@ -171,7 +171,7 @@ class DamagedLogTest {
                 if (at == 9 && bits == 0x40) {
                     assertRefused("expected a record of type 1 to 5");
                 } else {
-                    assertRefused("is corrupt at offset " + damaged.offset(), "sound ones follow at offset");
+                    assertRefused("is corrupt at offset " + damaged.offset(), "intact ones follow at offset");
                 }
                 assertThat(Files.readAllBytes(path)).as("nothing is changed").isEqualTo(bytes);
             }
@@ -305,7 +305,7 @@ class DamagedLogTest {
             WalRecord damaged = log.records().get(3 + 19);
             byte[] sound = log.read(damaged.file());
             overwrite(segment(0, 0), damaged.offset(), new byte[20]);
-            assertRefused("expected entries up to 20, which sound records behind the damage know as committed");
+            assertRefused("expected entries up to 20, which intact records after the damage mark as committed");
 
             log.write(damaged.file(), sound);
             overwrite(segment(0, 0), log.records().get(3 + 20).offset(), new byte[20]);
@@ -349,7 +349,7 @@ class DamagedLogTest {
         threeSegments();
         Files.delete(log.wal.resolve(segment(0, 0)));
 
-        assertRefused("its log begins behind index 7");
+        assertRefused("its log begins after index 7");
     }
 
     @Test
@@ -482,7 +482,7 @@ class DamagedLogTest {
                 assertThat(Recovered.of(store, GROUP)).isEqualTo(sound);
                 failed = false;
             } catch (StorageException e) {
-                assertThat(e).hasMessageContaining("Input/output error").hasMessageContaining("start again");
+                assertThat(e).hasMessageContaining("Input/output error").hasMessageContaining("restart the member");
             }
             copy.kill();
             copy.clearFault();

@@ -238,7 +238,7 @@ class FileSnapshotStoreTest {
             Files.write(path(metadata), file);
             assertThatThrownBy(() -> source.data().readAllBytes())
                     .isInstanceOf(IOException.class)
-                    .hasMessageContaining("its data are others now");
+                    .hasMessageContaining("its data has changed since");
         }
     }
 

@@ -44,8 +44,8 @@ final class FullDiskTest {
         disk.setCapacity(SEGMENT_BYTES - 100);
         assertThatThrownBy(log::open)
                 .isInstanceOf(StorageException.class)
-                .hasMessageContaining("has no room for the first segment of /data/wal: 65436 bytes are left")
-                .hasMessageContaining("Free at least 100 more, then start again");
+                .hasMessageContaining("has no space for the first segment of /data/wal: 65436 bytes are left")
+                .hasMessageContaining("Free at least 100 more, then restart the member");
 
         disk.setCapacity(2 * SEGMENT_BYTES);
         assertThat(log.recovered().entries()).isEmpty();
@@ -286,7 +286,7 @@ final class FullDiskTest {
         fill();
         assertThatThrownBy(log::open)
                 .isInstanceOf(StorageException.class)
-                .hasMessageContaining("has no room for a copy of " + path + ", whose end is torn")
+                .hasMessageContaining("has no space for a copy of " + path + ", whose end is torn")
                 .hasMessageContaining("Free at least");
         assertThat(log.read(path)).isEqualTo(bytes);
 

@@ -240,7 +240,7 @@ class WalLogStoreTest {
 
         assertThatThrownBy(log::open)
                 .isInstanceOf(StorageException.class)
-                .hasMessageContaining("its log begins behind index 10 and is committed up to 10")
+                .hasMessageContaining("its log begins after index 10 and is committed up to 10")
                 .hasMessageContaining("Restore the snapshot's file");
         log.saveSnapshot(snapshot(10, 2), new byte[0]);
         assertThat(log.recovered()).isEqualTo(new Recovered(state(2, 0, 10), snapshot(10, 2), entries(2, 11, 12, 10)));
@@ -467,7 +467,9 @@ class WalLogStoreTest {
                 }
             }
 
-            assertThat(first).hasMessageContaining("Input/output error").hasMessageContaining("Nothing is tried again");
+            assertThat(first)
+                    .hasMessageContaining("Input/output error")
+                    .hasMessageContaining("The operation is not retried");
             StorageException expected = first;
             int[] operations = {0};
             disk.setFault((any, path) -> operations[0]++);
@@ -519,7 +521,7 @@ class WalLogStoreTest {
         store.append(GROUP, HardState.EMPTY, entries(1, 2, 2, 1_000));
         assertThatThrownBy(store::sync)
                 .hasMessageContaining("after 500 bytes")
-                .hasMessageContaining("Nothing is tried");
+                .hasMessageContaining("The operation is not retried");
         disk.clearFault();
         disk.kill();
 
@@ -619,7 +621,7 @@ class WalLogStoreTest {
         assertThat(end)
                 .hasMessageContaining("full disk")
                 .hasMessageContaining("No space left on device")
-                .hasMessageContaining("Free at least 85536 bytes, then start again");
+                .hasMessageContaining("Free at least 85536 bytes, then restart the member");
         assertThatThrownBy(store::sync).isSameAs(end);
         store.close();
 

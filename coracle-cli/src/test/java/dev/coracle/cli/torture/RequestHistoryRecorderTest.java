@@ -30,13 +30,13 @@ class RequestHistoryRecorderTest {
                 "-1 | Connection refused | FAILED",
                 "0 | request timed out | UNKNOWN",
                 "503 | no leader (certainly not done: it may be tried again) | FAILED",
-                "503 | too many requests are under way; ask again in a moment | FAILED",
+                "503 | too many requests are in progress; ask again in a moment | FAILED",
                 "503 | it was on its way (it is not known whether it was done) | UNKNOWN",
                 "503 | Service Unavailable | UNKNOWN",
                 "409 | it does not fit | FAILED",
                 "409 | it was on its way (it is not known whether it was done) | UNKNOWN",
                 "413 | too large | FAILED",
-                "500 | it failed unexpectedly; the log says how | UNKNOWN",
+                "500 | the request failed unexpectedly; see the member's log | UNKNOWN",
             })
     void whatIsNotCertainIsUnknown(int status, String text, Outcome outcome) {
         assertThat(RequestHistoryRecorder.outcome(new Answer(status, text))).isEqualTo(outcome);

@@ -103,7 +103,7 @@ final class InitialStateMachineSnapshot {
             // Two members share this state machine. Only warn, because sharing is safe if the state machine is
             // stateless.
             LOG.warn(
-                    "state machine: another member of this process uses {}, too; each member needs one of its own",
+                    "state machine: another member of this process uses {}, too; each member needs its own instance",
                     machine.getClass().getName());
         } else if (changed && !hasSnapshot) {
             reset(machine);
@@ -133,7 +133,7 @@ final class InitialStateMachineSnapshot {
     private static StartException refused(String reason, @Nullable Throwable cause) {
         return new StartException(
                 StartException.Kind.REFUSED,
-                "state machine: a member has used it before, and " + reason + ": give this start a new one",
+                "state machine: a member has used it before, and " + reason + ": create a new instance",
                 cause);
     }
 

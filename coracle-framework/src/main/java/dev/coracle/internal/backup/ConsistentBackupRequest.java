@@ -78,7 +78,7 @@ public record ConsistentBackupRequest(Step step, long backup, String group, long
         Step step = Stream.of(Step.values())
                 .filter(known -> known.name().equals(name))
                 .findFirst()
-                .orElseThrow(() -> new MalformedException("step", "it is not known here, update this node"));
+                .orElseThrow(() -> new MalformedException("step", "unsupported by this version; update this node"));
         return new ConsistentBackupRequest(step, in.int64("backup"), in.text("group"), in.int64("mark"));
     }
 }

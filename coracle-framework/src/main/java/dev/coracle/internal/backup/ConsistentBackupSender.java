@@ -307,7 +307,7 @@ public final class ConsistentBackupSender implements AutoCloseable {
                         reply.done(ByteWriter.bytesOf(part.last + 1));
                     } else {
                         reply.failed(ReplyCallbackFactory.refused(
-                                "its effects have just begun, or its replica has received a snapshot"));
+                                "its effects have just been enabled, or its replica has received a snapshot"));
                     }
                 }));
         if (mark == 0) {
@@ -322,9 +322,9 @@ public final class ConsistentBackupSender implements AutoCloseable {
         if (part.first <= part.last) {
             List<Entry> entries = part.source.log().read(part.first, part.last + 1, BackupSender.PIECE_BYTES);
             if (entries.isEmpty()) {
-                throw new IOException(
-                        "entry " + part.first
-                                + " is gone, since the replica was restarted, has received a snapshot, or has a full disk: start the backup again");
+                throw new IOException("entry " + part.first
+                        + " is no longer available, because the replica was restarted, has received a snapshot, or has"
+                        + " a full disk: start the backup again");
             }
             entries.forEach(entry -> out.bytes(EtcdCodec.INSTANCE.entries().encode(entry)));
             part.first += entries.size();

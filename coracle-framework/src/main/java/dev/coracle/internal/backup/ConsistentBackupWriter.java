@@ -149,8 +149,8 @@ public final class ConsistentBackupWriter {
                 renewHold();
                 head = readAgain();
             }
-            throw new IOException("the groups have changed during each of " + MAX_ROUNDS
-                    + " tries to back them up at one moment. Upgrade all hosts, or take the backup again");
+            throw new IOException("the groups changed during each of " + MAX_ROUNDS
+                    + " attempts to take a consistent backup. Upgrade all hosts, or take the backup again");
         } finally {
             if (holding) {
                 parts.tell(hosts.ids(), ConsistentBackupRequest.Step.RESUME);

@@ -119,7 +119,7 @@ public final class GroupBackupFormat {
         // readNBytes allocates as it reads, so a corrupt length cannot cause a huge allocation.
         byte[] bytes = length < 0 ? new byte[0] : in.readNBytes(length);
         if (bytes.length != length) {
-            throw new EOFException("the backup is damaged: a piece of " + Integer.toUnsignedString(length)
+            throw new EOFException("the backup is damaged: a chunk of " + Integer.toUnsignedString(length)
                     + " bytes ends after " + bytes.length);
         }
         return bytes;
@@ -127,7 +127,7 @@ public final class GroupBackupFormat {
 
     static void requireVersion(int found, int known) throws IOException {
         if (found != known) {
-            throw new IOException("the backup's version " + found + " is not known here: use a newer Coracle");
+            throw new IOException("the backup's version " + found + " is not supported: use a newer Coracle");
         }
     }
 

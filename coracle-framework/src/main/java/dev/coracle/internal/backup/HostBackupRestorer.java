@@ -326,7 +326,7 @@ public final class HostBackupRestorer {
             while (!log.makeRoom(GROUP, bytes + SLACK_BYTES)) {
                 if (housekeeping.doWork(world.clock().nanoTime()) == 0) {
                     throw new StorageException(
-                            "the disk of " + path + " is full, or cannot be written: make room, and restore again");
+                            "the disk of " + path + " is full, or cannot be written: free up space, and restore again");
                 }
             }
         }

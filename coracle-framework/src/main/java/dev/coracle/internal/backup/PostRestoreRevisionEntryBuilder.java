@@ -183,8 +183,8 @@ public final class PostRestoreRevisionEntryBuilder {
         if (hasLargeRevisions()) {
             throw new StartException(
                     StartException.Kind.REFUSED,
-                    "small revisions: an earlier restore or recovery has raised this store's revisions above 10^14, and they"
-                            + " must not fall; go on without that option");
+                    "small revisions: an earlier restore or recovery has raised this store's revisions above"
+                            + " 10^14, and they must not decrease; retry without that option");
         }
         return new Entry(
                 last.term(),
@@ -207,7 +207,7 @@ public final class PostRestoreRevisionEntryBuilder {
     private static StartException notOfStore() {
         return new StartException(
                 StartException.Kind.REFUSED,
-                "small revisions: this is not the data of a store that has started; go on without that option");
+                "small revisions: this is not the data of a store that has started; retry without that option");
     }
 
     private static byte[] begin(long clusterId) {

@@ -105,7 +105,7 @@ public final class SnapshotTaker {
                         local.replica()
                                 .log()
                                 .warn(
-                                        "{} reaches no leader: its snapshot covers only what it knows to be committed",
+                                        "{} cannot reach a leader: its snapshot covers only what it knows to be committed",
                                         MemberIds.nameOf(local.node().id()));
                         local.node().snapshot(deadlineNanos, reply);
                     }

@@ -48,7 +48,7 @@ public final class GroupNames {
 
     /** Returns the error message for a client whose group has been deleted. */
     public static String deleted(String group) {
-        return "the group \"" + group + "\" was deleted. If one of its name is created again, ask for a new client";
+        return "the group \"" + group + "\" was deleted. If it is recreated, obtain a new client";
     }
 
     /** Returns the name of a shard's set, or the group's own name if it is not a shard. */

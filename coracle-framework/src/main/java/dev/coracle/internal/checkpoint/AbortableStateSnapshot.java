@@ -44,7 +44,7 @@ final class AbortableStateSnapshot implements StateMachine.PinnedState {
     private void requireValid() throws IOException {
         if (revoked) {
             throw new StateMachineSnapshotter.UnavailableException(
-                    "the state machine was closed, for a stop or for a leader's snapshot");
+                    "the state machine was closed for a shutdown or to install the leader's snapshot");
         }
     }
 

@@ -51,8 +51,8 @@ record Checkpoint(DirectoryTree tree, CheckpointFileList list) {
         if (found == null || found.kind() != Disk.Attributes.Kind.FILE) {
             return tree.find(file.name() + BROKEN_SUFFIX) == null
                     ? "is missing"
-                    : "was found damaged, and has the suffix " + BROKEN_SUFFIX
-                            + " since (without the suffix, the member starts with the damage)";
+                    : "was found damaged, and was renamed with the suffix " + BROKEN_SUFFIX
+                            + " (without the suffix, the member starts with the damage)";
         }
         if (found.size() != file.size()) {
             return "has " + found.size() + " bytes instead of " + file.size();
@@ -90,8 +90,8 @@ record Checkpoint(DirectoryTree tree, CheckpointFileList list) {
 
     DamagedException damaged(CheckpointFileList.File file, String fault) {
         return new DamagedException("the checkpoint's file " + tree.path(file.name()) + " " + fault
-                + ". Restore the file, or remove this member from the cluster and let it join again with an empty"
-                + " directory; without other members, restore a backup. If the state machine wrote to the file, mend its"
-                + " checkpoint or neverChanges first");
+                + ". Restore the file, or remove this member from the cluster and let it join again with an"
+                + " empty directory; without other members, restore a backup. If the state machine wrote to"
+                + " the file, fix its checkpoint or neverChanges first");
     }
 }

@@ -56,10 +56,10 @@ final class CorruptFileMonitor {
             suspects.setLastingFault(null);
             return;
         }
-        String text = "it can send no snapshot and no backup, because "
-                + found.cause().getMessage();
+        String text =
+                "it cannot send snapshots or backups, because " + found.cause().getMessage();
         if (suspects.lastingFault() == null) {
-            member.log().error("this member leaves leadership to others: {}", text);
+            member.log().error("this member avoids becoming the leader: {}", text);
         }
         // Publish this member's warning before checking whether the other members form a healthy majority. If two
         // members with corrupt files check at the same time, at least one of them then sees the other's warning.

@@ -216,7 +216,7 @@ final class DiskSnapshotInProgress implements StateMachineSnapshotter.PinnedFile
                     ? e
                     : stopNow(new StorageException(
                             "cannot sync " + next.tree().path(name) + ": " + e.getMessage()
-                                    + ". Nothing is lost: see what the system says about the disk, then start again",
+                                    + ". Nothing is lost: check the system log for disk errors, then restart the member",
                             e));
         }
         if (!Objects.equals(next.tree().find(name), next.files().get(name))) {

@@ -196,14 +196,16 @@ public final class DiskStateMachineLifecycle implements StateMachineSnapshotter 
         try {
             close();
         } catch (Exception e) {
-            throw failure("the state machine cannot be closed for a leader's snapshot", e, "Start the member again");
+            throw failure("the state machine cannot be closed for a leader's snapshot", e, "Restart the member");
         }
         try {
             working.clear();
             filler.fill();
         } catch (IOException e) {
             throw failure(
-                    working.path() + " cannot be prepared", e, "Check the disk and its free space, then start again");
+                    working.path() + " cannot be prepared",
+                    e,
+                    "Check the disk and its free space, then restart the member");
         }
     }
 
@@ -238,8 +240,9 @@ public final class DiskStateMachineLifecycle implements StateMachineSnapshotter 
             // on disk or on the heap. An on-heap member cannot read a checkpoint, and the checkpoint would compact the
             // log entries that such a member needs to catch up.
             if (fileBytes == 0 && !member.others().isMajorityKnown()) {
-                return unavailable("too few voters have answered to know that they can read a checkpoint, and this"
-                        + " DiskStateMachine does not implement snapshot. Start the other members");
+                return unavailable(
+                        "too few voters have confirmed that they can read a checkpoint, and this DiskStateMachine"
+                                + " does not implement snapshot. Start the other members");
             }
         }
         DiskSnapshotInProgress checkpoint =

@@ -101,7 +101,7 @@ final class ReceivedCheckpointWriter implements SnapshotStore.Sink {
         if (usableBytes < list.totalBytes()) {
             onLackOfRoom.run();
             throw new IOException("the checkpoint needs " + list.totalBytes() + " bytes, and the disk of "
-                    + tree.root().getParent() + " has " + usableBytes + " free. Make room");
+                    + tree.root().getParent() + " has " + usableBytes + " free. Free up space");
         }
     }
 

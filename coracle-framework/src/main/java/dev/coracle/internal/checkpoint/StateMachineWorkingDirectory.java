@@ -116,8 +116,9 @@ public final class StateMachineWorkingDirectory {
         Path marker = parent.resolve(MARKER);
         if (!disk.exists(marker)) {
             if (!Directories.contents(disk, root).isEmpty()) {
-                throw new StorageException(root + " holds files that no member has put there, and a DiskStateMachine"
-                        + " empties that directory at every start. Move them elsewhere");
+                throw new StorageException(root
+                        + " holds files that Coracle did not create, and a DiskStateMachine empties that directory at"
+                        + " every start. Move them elsewhere");
             }
             disk.open(marker, Disk.Mode.CREATE_NEW).close();
         }
@@ -191,7 +192,7 @@ public final class StateMachineWorkingDirectory {
             checkpoints.requireOpen();
             stage.delete();
         } catch (IOException e) {
-            LOG.debug("{} is not deleted", stage.root(), e);
+            LOG.debug("{} could not be deleted", stage.root(), e);
         }
     }
 
@@ -245,9 +246,9 @@ public final class StateMachineWorkingDirectory {
         if (!warnedOfCopies) {
             warnedOfCopies = true;
             LOG.warn(
-                    "files are copied and not linked between {} and its checkpoints, so starts and snapshots cost the"
-                            + " whole state: {}. A file is linked only if checkpoint links it, neverChanges is true for"
-                            + " it, and the data directory is on one file system that has hard links",
+                    "files are copied and not linked between {} and its checkpoints, so starts and snapshots"
+                            + " copy the whole state: {}. A file is linked only if checkpoint links it, neverChanges is"
+                            + " true for it, and the data directory is on one file system that has hard links",
                     path(),
                     cause);
         }

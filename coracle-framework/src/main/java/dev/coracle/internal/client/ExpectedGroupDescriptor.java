@@ -36,7 +36,8 @@ record ExpectedGroupDescriptor(String name, String type, String kind, String set
      */
     String noReplicaAt(String address) {
         return address + " runs no replica of \"" + name + "\": the host lacks the type \"" + type
-                + "\", its replica is starting or has stopped, or it belongs to another cluster. HostClient.status tells which";
+                + "\", its replica is starting or has stopped, or it belongs to another cluster."
+                + " HostClient.status shows the cause";
     }
 
     String absence() {

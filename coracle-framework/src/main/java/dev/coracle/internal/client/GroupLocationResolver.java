@@ -190,7 +190,7 @@ final class GroupLocationResolver {
                         ReplyCallbackFactory.failure(
                                 Failure.Kind.NO_LEADER,
                                 host.address()
-                                        + " does not know it yet: it reaches no majority of the hosts, or they have not recorded the group"));
+                                        + " does not know it yet: it cannot reach a majority of the hosts, or they have not recorded the group"));
             }
         }
         if (knowsAll) {

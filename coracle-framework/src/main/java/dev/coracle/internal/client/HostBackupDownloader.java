@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
 /** Downloads one backup of hosted groups from the hosts. Blocks the calling thread. */
 public final class HostBackupDownloader {
     private static final String UNCONFIRMED =
-            "the backup's list of groups is unconfirmed, since the hosts have no majority: it lacks any group that only the silent hosts know";
+            "the backup's list of groups is unconfirmed, since the hosts have no majority: it lacks any"
+                    + " group that only the unreachable hosts know";
 
     private final MemberAdminClient calls;
     private final GroupCatalogueState catalogue;
@@ -303,7 +304,7 @@ public final class HostBackupDownloader {
                                 + HostBackupHeader.LEAVE_OUT,
                         e);
             }
-            reasons.add(address + ": its replica does not run");
+            reasons.add(address + ": its replica is not running");
         }
         throw new IOException(Phrase.GROUP_DOWN.words() + " the group \"" + group + "\": " + String.join("; ", reasons)
                 + ". " + HostBackupHeader.LEAVE_OUT);

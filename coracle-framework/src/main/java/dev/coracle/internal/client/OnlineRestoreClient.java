@@ -137,7 +137,7 @@ public final class OnlineRestoreClient {
             throw new IOException(
                     "nothing was restored: "
                             + (e instanceof EOFException && e.getMessage() == null
-                                    ? "the backup ends too early"
+                                    ? "the backup is truncated"
                                     : e.getMessage()),
                     e);
         }

@@ -70,7 +70,7 @@ final class RestoredGroupFirstTermSelector {
             }
         }
         if (answers.isEmpty()) {
-            throw new IOException("no host has told the terms of its groups; try again");
+            throw new IOException("no host has reported the terms of its groups; try again");
         }
         answers.forEach(answer -> answer.terms.forEach(told -> terms.merge(told.getKey(), told.getValue(), Math::max)));
         List<Long> offsets = answers.stream()

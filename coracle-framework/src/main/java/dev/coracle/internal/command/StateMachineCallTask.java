@@ -65,7 +65,7 @@ public record StateMachineCallTask<R extends @Nullable Object>(
         if (receiver == null) {
             reply.failed(
                     ReplyCallbackFactory.refused(
-                            "the group takes no calls, since its machine is no DecidingStateMachine; propose a command instead"));
+                            "the group takes no calls, because its state machine is not a DecidingStateMachine; propose a command instead"));
         } else {
             receiver.submit(this, deadlineNanos, reply);
         }

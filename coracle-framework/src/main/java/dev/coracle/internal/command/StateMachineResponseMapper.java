@@ -62,7 +62,7 @@ final class StateMachineResponseMapper<R extends @Nullable Object, T extends @Nu
                         last.kind(),
                         RaftException.Certainty.UNKNOWN,
                         null,
-                        last.getMessage() + "; the outcome of an earlier try is unknown",
+                        last.getMessage() + "; the outcome of an earlier attempt is unknown",
                         last.getCause());
     }
 

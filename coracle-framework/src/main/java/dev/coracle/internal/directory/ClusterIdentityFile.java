@@ -493,7 +493,7 @@ public record ClusterIdentityFile(
     public static StorageException ioFailure(String action, Path path, IOException cause) {
         return new StorageException(
                 "cannot " + action + " " + path + ": " + cause
-                        + ". See what the system says about the disk and the permissions, then start again",
+                        + ". Check the disk and the file permissions, then restart the member",
                 cause);
     }
 }

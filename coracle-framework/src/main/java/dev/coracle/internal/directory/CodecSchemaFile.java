@@ -142,11 +142,10 @@ public final class CodecSchemaFile {
             throw new StartException(
                     StartException.Kind.CONTRADICTION,
                     "the types of Codec.records have changed, so that the data in "
-                            + file.directory().path()
-                            + " would be misread"
+                            + file.directory().path() + " would be misread"
                             + (settings.type.isEmpty() ? "" : " by the type \"" + settings.type + "\"") + ": " + text
-                            + ". Undo this, and add new components only at the end of a"
-                            + " record. If no log, snapshot or other member has a value that is affected, start once with "
+                            + ". Undo this, and add new fields only at the end of a record. If no log, snapshot or other"
+                            + " member has a value that is affected, start once with "
                             + settings.acceptCodecShapeAdvice(shape.id()));
         }
     }

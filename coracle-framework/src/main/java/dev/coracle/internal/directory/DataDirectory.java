@@ -428,7 +428,7 @@ public final class DataDirectory implements AutoCloseable {
         if (!isRestoring() && (file != null || holdsAnyLog() || stored.holdsFiles(snapshots()))) {
             throw new StartException(
                     StartException.Kind.CONTRADICTION,
-                    path + " holds a member, or what is left of one: restore into an empty directory");
+                    path + " holds a member, or part of its data: restore into an empty directory");
         }
         restoring.set("");
         stored.deleteLogsAndSnapshots();

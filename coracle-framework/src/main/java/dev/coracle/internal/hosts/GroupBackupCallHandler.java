@@ -56,7 +56,7 @@ record GroupBackupCallHandler(
         boolean hasEffects = replicas.hasEffects() || (in.hasMore() && replicas.hasUnknownTypes());
         if (hasEffects && !in.hasMore()) {
             responder.refuse(
-                    "the groups have effects, and this tool would not back them up at one moment: use that of the hosts' version");
+                    "the groups have effects, and this tool would not back them up consistently: use the tool of the hosts' version");
             return;
         }
         boolean needsCut = hasEffects || (in.hasMore() && replicas.areChanging());

@@ -79,11 +79,11 @@ final class ValidatedGroupDeclarations implements GroupTypeRegistry {
         MemberConfiguration<?, ?, ?> first = newReplica.apply(type, group);
         if (!shapeOf(first).equals(shapeOf(samples.computeIfAbsent(type.name(), name -> first)))) {
             throw new IllegalArgumentException("type: \"" + type.name() + "\" of \"" + declaration
-                    + "\" has other codecs than an earlier type of that name; give it a name of its own");
+                    + "\" has different codecs than an earlier type of that name; give it a unique name");
         }
         if (replicas.computeIfAbsent(type.name(), name -> first.replicas) != first.replicas) {
             throw new IllegalArgumentException("type: \"" + type.name() + "\" of \"" + declaration
-                    + "\" has another number of replicas than an earlier type of that name; give it a name of its own");
+                    + "\" has a different number of replicas than an earlier type of that name; give it a unique name");
         }
         hasEffects |= first.hasEffects();
         types.putIfAbsent(type.name(), type);

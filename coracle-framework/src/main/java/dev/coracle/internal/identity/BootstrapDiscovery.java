@@ -310,12 +310,12 @@ public final class BootstrapDiscovery implements AutoCloseable {
         List<String> obstacles = survey.obstacles(port.suspects());
         String decider = settings.seedAddresses().get(0);
         if (!obstacles.isEmpty()) {
-            waitFor(String.join(", ", obstacles) + ". A cluster is founded only when all of "
-                    + settings.name("founders") + " answer that they are empty");
+            waitFor(String.join(", ", obstacles) + ". A cluster is bootstrapped only when all of "
+                    + settings.name("founders") + " report that they are empty");
             return null;
         }
         if (!decider.equals(self.address())) {
-            waitFor(decider + " to found the cluster");
+            waitFor(decider + " to bootstrap the cluster");
             return null;
         }
         emptyFounders = survey.emptyFounders();
@@ -324,8 +324,8 @@ public final class BootstrapDiscovery implements AutoCloseable {
         } else if (decisive) {
             return found(ClusterIds.founded(world.timeMillis(), world.random().nextLong()), emptyFounders);
         }
-        waitFor("calls of an earlier cluster for " + settings.requestTimeout.toMillis()
-                + " ms, and then founds a new one");
+        waitFor("an existing cluster to contact it for " + settings.requestTimeout.toMillis()
+                + " ms before it bootstraps a new one");
         return null;
     }
 

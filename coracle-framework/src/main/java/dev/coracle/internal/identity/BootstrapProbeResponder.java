@@ -51,7 +51,7 @@ final class BootstrapProbeResponder implements Admission, CallHandler, Transport
     private long promises;
 
     private boolean decided;
-    private String status = "it is asking the founders";
+    private String status = "it is contacting the initial members";
 
     BootstrapProbeResponder(MemberConfiguration<?, ?, ?> settings, long incarnation, boolean heldMember) {
         this.settings = settings;
@@ -121,7 +121,7 @@ final class BootstrapProbeResponder implements Admission, CallHandler, Transport
         if (kind != CallKind.PRESENCE.number()) {
             // Fail the call as a broken connection would, so that the caller retries. The caller would treat a refusal
             // as final.
-            responder.unknown("no member yet, " + status);
+            responder.unknown("not a member yet, " + status);
             return;
         }
         try {

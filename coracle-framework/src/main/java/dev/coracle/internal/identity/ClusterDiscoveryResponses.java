@@ -112,7 +112,8 @@ record ClusterDiscoveryResponses(Empty self, long ignoredCluster, Map<String, Bo
             return "the process there advertises " + empty.address() + ", which must be spelled as in the list";
         }
         if (!empty.configuration().equals(self.configuration())) {
-            return "it has other settings: the name \"" + empty.configuration().clusterName() + "\" and the founders "
+            return "it has different settings: the name \""
+                    + empty.configuration().clusterName() + "\" and the founders "
                     + empty.configuration().addresses();
         }
         return empty.objection();

@@ -123,7 +123,7 @@ public final class CopiedDirectoryDetector {
             if (contacts.isReachableElsewhere(caller.node(), caller.address())) {
                 return Verdict.refused(
                         RefusalCode.RUNS_ELSEWHERE,
-                        MemberIds.nameOf(caller.node()) + " runs already, and answers at "
+                        MemberIds.nameOf(caller.node()) + " is already running, and answers at "
                                 + contacts.addressOf(caller.node()));
             }
             // Remember the peer's earlier process, in case it connects again. Forget it, however, if it sent no startup

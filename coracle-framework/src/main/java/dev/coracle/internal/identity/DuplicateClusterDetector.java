@@ -103,8 +103,8 @@ public final class DuplicateClusterDetector {
     }
 
     private static String advice(MemberConfiguration<?, ?, ?> settings, String other) {
-        return "If the data directory was emptied, this is a second cluster, whose writes the first one never"
-                + " sees: set the directory aside, and start with an empty one and " + settings.name("join")
+        return "If the data directory was emptied, this is a second cluster, whose writes the first one"
+                + " never sees: move the directory aside, and start with an empty one and " + settings.name("join")
                 + ". If this cluster is the right one, start once with " + settings.name("ignoreCluster") + " set to \""
                 + other + "\"";
     }
@@ -126,20 +126,20 @@ public final class DuplicateClusterDetector {
             return;
         }
         String text = MemberIds.nameOf(caller.node()) + " of another cluster, at " + caller.address()
-                + ", takes this member, " + MemberIds.nameOf(file.id()) + " at " + file.address()
-                + ", for one of its own. ";
+                + ", claims this member, " + MemberIds.nameOf(file.id()) + " at " + file.address()
+                + ", as one of its own. ";
         boolean suspected = isFounderHere(file) && mayBeFirstCluster(caller, file);
         if (suspected && !replayed.getAsBoolean()) {
             defer(caller);
         } else if (suspected && alwaysAlone.getAsBoolean()) {
             stop(text, Long.toHexString(caller.clusterId()));
         } else if (!warnings.containsKey(caller.clusterId()) && warnings.size() < MAX_CLUSTERS) {
-            String warning = text
-                    + "If this cluster began with an emptied data directory, it is a second cluster, whose"
-                    + " writes the first one never sees: let its members join the first one with empty directories."
-                    + " If it replaces the other cluster, end " + MemberIds.nameOf(caller.node())
-                    + " there. If only the address"
-                    + " was reused, remove " + MemberIds.nameOf(caller.receiver()) + " there";
+            String warning =
+                    text + "If this cluster began with an emptied data directory, it is a second cluster, whose writes"
+                            + " the first one never sees: let its members join the first one with empty directories. If it"
+                            + " replaces the other cluster, stop " + MemberIds.nameOf(caller.node())
+                            + " there. If only the address was reused, remove " + MemberIds.nameOf(caller.receiver())
+                            + " there";
             warnings.put(caller.clusterId(), warning);
             LOG.error("{}", warning);
         }

@@ -56,8 +56,7 @@ public record LogFinder(Disk disk, @Nullable String group) {
                         file == null ? ApplicationKindCompatibility.NONE : file.kind(),
                         null,
                         null));
-                contents.damage()
-                        .ifPresent(damage -> notes.accept("damaged, what stands behind is not shown: " + damage));
+                contents.damage().ifPresent(damage -> notes.accept("damaged, later entries are not shown: " + damage));
                 return (contents.damage().isEmpty() ? WalVerdict.SOUND : WalVerdict.DAMAGED).exitStatus();
             }
         } catch (StorageException | IOException e) {

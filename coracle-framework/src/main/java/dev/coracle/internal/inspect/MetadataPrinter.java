@@ -163,7 +163,7 @@ public final class MetadataPrinter {
         if (!state.votersOutgoing().isEmpty()) {
             text.append(", outgoing voters ").append(ids(state.votersOutgoing(), found, raw));
             text.append(", next learners ").append(ids(state.learnersNext(), found, raw));
-            text.append(state.autoLeave() ? ", leaves the joint configuration by itself" : "");
+            text.append(state.autoLeave() ? ", leaves the joint configuration automatically" : "");
         }
         return text.toString();
     }

@@ -15,8 +15,8 @@ public final class MemberFailureMessageBuilder {
     private static final String GUIDE = "Read docs/guide/state-machine-bugs.md in Coracle's documentation";
 
     static final String OUT_OF_MEMORY =
-            "the process has run out of memory. No acknowledged write is lost. End the process, since other parts"
-                    + " of it may have failed as well, and give it more memory, or smaller commands and limits";
+            "the process has run out of memory. No acknowledged write is lost. Stop the process, since"
+                    + " other parts of it may have failed as well, and give it more memory, or smaller commands and limits";
 
     private MemberFailureMessageBuilder() {}
 
@@ -32,14 +32,14 @@ public final class MemberFailureMessageBuilder {
         if (cause instanceof Check.LostEntriesException lost) {
             return lost.isLeadersLoss()
                     ? "the leader has lost entries that were acknowledged: " + lost.getMessage()
-                            + ". Its directory, and those of a majority, were restored from older copies or lost"
-                            + " synced writes. This member's directory may be the only one that has them: KEEP IT, and"
-                            + " copy it before anything else. `coracle cluster recover` starts a new cluster from its"
-                            + " data; of a host, take `coracle cluster backup --from DIR` and restore that"
+                            + ". Its directory, and those of a majority, were restored from older copies or lost synced"
+                            + " writes. This member's directory may be the only one that has them: KEEP IT, and copy it"
+                            + " before anything else. `coracle cluster recover` starts a new cluster from its data; for a"
+                            + " host, run `coracle cluster backup --from DIR` and restore that"
                     : "this member has lost entries that it had acknowledged: " + lost.getMessage()
                             + ". Its directory was restored from an older copy, or its disk lost synced writes. It must"
-                            + " not take part any more, because other members rely on the lost entries: set the"
-                            + " directory aside, remove the member, and let it join again with an empty one";
+                            + " not take part any more, because other members rely on the lost entries: move the directory"
+                            + " aside, remove the member, and let it join again with an empty one";
         }
         return "an invariant is broken, or the state machine failed: " + ApplicationCodeInvoker.describe(cause)
                 + ". No acknowledged write is lost; find the cause before the node is started again,"

@@ -72,7 +72,7 @@ final class ShutdownCallbackRunner {
                 }
             }
             LOG.warn(
-                    "closing does not wait any longer for a callback of stopped(), which is at {}",
+                    "shutdown stopped waiting for a callback of stopped(), which is at {}",
                     List.of(running.getStackTrace()));
         } finally {
             synchronized (WAITS_FOR) {

@@ -93,7 +93,7 @@ public final class AddressAnnouncer {
         announcing.set(false);
         if (failure != null && !node.hasStopped()) {
             LOG.info(
-                    "{} could not tell the leader that it listens at {}: {}",
+                    "{} could not notify the leader that it listens at {}: {}",
                     MemberIds.nameOf(node.id()),
                     own.address(),
                     failure);

@@ -116,11 +116,11 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
                     return MemberIds.nameOf(id) + " is no member";
                 }
                 if (id == local.node().id()) {
-                    return MemberIds.nameOf(id) + " leads; transfer leadership first";
+                    return MemberIds.nameOf(id) + " is the leader; transfer leadership first";
                 }
             } else if (RawNode.isLocalThread(id)) {
-                return "id: " + Long.toUnsignedString(id) + " must not be one of the two highest, which stand for"
-                        + " threads of a node";
+                return "id: " + Long.toUnsignedString(id)
+                        + " must not be one of the two highest, which are reserved for internal use";
             } else {
                 try {
                     if (local.rules().recordsAddresses()) {

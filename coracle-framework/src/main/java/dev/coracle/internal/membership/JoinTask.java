@@ -235,7 +235,7 @@ public record JoinTask(long id, String address, long incarnation) implements Lea
             Reply<VoidResult> reply) {
         if (joiner.replaces() == local.node().id()) {
             reply.failed(ReplyCallbackFactory.refused(
-                    MemberIds.nameOf(joiner.replaces()) + " leads, and cannot be replaced as long as it does"));
+                    MemberIds.nameOf(joiner.replaces()) + " cannot be replaced while it is the leader"));
             return;
         }
         List<Long> abandonedJoiners = local.joiners().abandonedJoiners(members.configuration());

@@ -122,7 +122,7 @@ public final class MembershipFileWriter {
         if (!waitsForRoom) {
             waitsForRoom = true;
             LOG.warn(
-                    "{} is on a full disk, and records the list of members once there is room: {}",
+                    "{} is on a full disk, and records the list of members once space is available: {}",
                     directory.path(),
                     String.valueOf(cause.getCause()));
         }

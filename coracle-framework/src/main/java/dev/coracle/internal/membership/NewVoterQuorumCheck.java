@@ -278,7 +278,7 @@ final class NewVoterQuorumCheck {
         List<Long> laggingLearners = VoterChange.without(change.promoted(), proven);
         if (!laggingLearners.isEmpty()) {
             return describe(laggingLearners, status)
-                    + ", and a learner is promoted only when it keeps up: start it, or let it catch up, and try again";
+                    + ", and a learner is promoted only when it is up to date: start it, or let it catch up, and try again";
         }
         List<Long> lagging = VoterChange.without(change.voters(), proven);
         if (need == Need.MAJORITY) {

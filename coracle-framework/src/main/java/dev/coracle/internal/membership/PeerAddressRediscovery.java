@@ -181,7 +181,7 @@ public final class PeerAddressRediscovery {
                 MemberIds.nameOf(node.id()),
                 TimeUnit.NANOSECONDS.toSeconds(now - leaderlessSinceNanos),
                 unreachable.isEmpty()
-                        ? "all voters answer; if this lasts, their clocks or disks may be too slow for elections"
+                        ? "all voters answer; if this persists, their clocks or disks may be too slow for elections"
                         : "no answer from " + unreachable + ". A majority of the voters must run and reach each other");
     }
 

@@ -51,8 +51,8 @@ public record RemoveMemberTask(long id) implements LeaderTaskWithoutResult {
                 // the host leaves the root group before its replicas are moved.
                 local.rules().awaitRelease(local, List.of(id), deadlineNanos, reply);
             } else if (lastVoter) {
-                reply.failed(ReplyCallbackFactory.refused(MemberIds.nameOf(id)
-                        + " is the last voter, without which there is no cluster;" + " close it instead"));
+                reply.failed(ReplyCallbackFactory.refused(
+                        MemberIds.nameOf(id) + " is the last voter and cannot be removed; close it instead"));
             } else {
                 new RoleChangeTask(List.of(new ConfChangeSingle(ConfChangeType.REMOVE_NODE, id)), null)
                         .perform(members, local, deadlineNanos, reply);

@@ -29,7 +29,7 @@ public class ReservedIdMembershipPolicy implements MembershipChangePolicy {
     @Override
     public @Nullable String additionRefusal(long id, String address, Membership members) {
         return members.table().removed().contains(id)
-                ? MemberIds.nameOf(id) + " was removed, and its id is not used again"
+                ? MemberIds.nameOf(id) + " was removed, and its ID cannot be reused"
                 : null;
     }
 

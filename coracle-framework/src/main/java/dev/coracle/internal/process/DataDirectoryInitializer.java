@@ -59,7 +59,7 @@ final class DataDirectoryInitializer {
                         StartException.Kind.LEFT,
                         settings.name("dataDirectory") + ": " + directory.path() + " holds "
                                 + MemberIds.nameOf(found.id())
-                                + ", which left the cluster or was removed from it. To take part again, start it with "
+                                + ", which left the cluster or was removed from it. To rejoin, start it with "
                                 + settings.name("join")
                                 + ": it becomes a new node then, and the old data is set aside");
             }
@@ -77,7 +77,7 @@ final class DataDirectoryInitializer {
         }
         if (directory.isRestoring()) {
             throw contradiction(settings.name("dataDirectory") + ": a restore into " + directory.path()
-                    + " did not finish. Repeat it, or give the node an empty directory");
+                    + " did not finish. Run it again, or give the node an empty directory");
         }
         if (settings.requireData) {
             throw new StartException(
@@ -147,12 +147,12 @@ final class DataDirectoryInitializer {
             Member me = newMember.self(listed.members());
             if (me.id() != found.id()) {
                 conflict = settings.name("members") + ": the list says that this is " + MemberIds.nameOf(me.id())
-                        + ", there is " + MemberIds.nameOf(found.id());
+                        + ", but the directory belongs to " + MemberIds.nameOf(found.id());
             }
         }
         if (conflict != null) {
             throw contradiction(conflict + ". The data directory " + directory.path()
-                    + " decides; correct the setting, or give the new" + " node a directory of its own");
+                    + " takes precedence; correct the setting, or give the new node a directory of its own");
         }
     }
 
@@ -170,11 +170,10 @@ final class DataDirectoryInitializer {
                 seeds.callAll(settings.seedAddresses(), CallKind.IDENTIFY, ApplicationKindCompatibility.NONE);
         replies.values().removeIf(reply -> belongsTo(settings.ignoreCluster, reply));
         if (!replies.isEmpty() && replies.values().stream().noneMatch(reply -> belongsTo(found.clusterId(), reply))) {
-            throw contradiction(settings.name(modeSetting()) + ": "
-                    + String.join(", ", replies.keySet()) + " belongs to another cluster than "
-                    + MemberIds.nameOf(found.id()) + " in " + directory.path() + ", which is alone in its own. To"
-                    + " join that other cluster, start with an empty directory; to keep this one, do not"
-                    + " name the address");
+            throw contradiction(settings.name(modeSetting()) + ": " + String.join(", ", replies.keySet())
+                    + " belongs to another cluster than " + MemberIds.nameOf(found.id()) + " in " + directory.path()
+                    + ", which is the only member of its cluster. To join that other cluster, start with an empty"
+                    + " directory; to keep this one, do not name the address");
         }
     }
 

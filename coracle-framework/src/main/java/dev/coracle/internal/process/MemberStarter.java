@@ -141,11 +141,11 @@ final class MemberStarter {
         ClusterIdentityFile file = directory.member();
         boolean fresh = file.state() == ClusterIdentityFile.State.NEW;
         if (!fresh && !directory.holdsLog()) {
-            throw new StorageException(
-                    "the log in " + directory.log() + " is missing, and with it what " + MemberIds.nameOf(file.id())
-                            + " voted for and acknowledged. Mount its volume, if it has one. Put it back if it was moved, but no older copy, and use"
-                            + " the kind of log that it had before; or remove the node from its cluster and let it"
-                            + " join again with an empty directory");
+            throw new StorageException("the log in " + directory.log()
+                    + " is missing, and with it the votes and acknowledged entries of " + MemberIds.nameOf(file.id())
+                    + ". Mount its volume, if it has one. Put it back if it was moved, but never an older copy,"
+                    + " and use the kind of log that it had before; or remove the node from its cluster and let it"
+                    + " join again with an empty directory");
         }
         nodeStart.run(leadsFirst(file, fresh));
         protocol.start();
@@ -185,7 +185,8 @@ final class MemberStarter {
                 }
                 if (timing.nanoTime() - loggedNanos >= LOG_INTERVAL_NANOS) {
                     loggedNanos = timing.nanoTime();
-                    String text = MemberIds.nameOf(node.id()) + " waits to be added to its cluster: " + e.getMessage();
+                    String text =
+                            MemberIds.nameOf(node.id()) + " is waiting to be added to its cluster: " + e.getMessage();
                     if (needsOperator) {
                         LOG.warn("{}", text);
                     } else {
@@ -229,7 +230,7 @@ final class MemberStarter {
             if (outcome instanceof StopReason reason) {
                 accepted.completeExceptionally(new StartException(
                         StartException.Kind.REFUSED,
-                        "the node stopped while it joined: " + reason.text(),
+                        "the node stopped while joining: " + reason.text(),
                         reason.cause()));
             } else {
                 accepted.complete(VoidResult.DONE);

@@ -162,7 +162,7 @@ final class NewMemberInitializer {
         Dialect detected = seeds.dialectOf(addresses, deadlineNanos);
         if (settings.dialect != null && settings.dialect != detected) {
             throw contradiction(settings.name("dialect") + ": " + ClusterIdentityFile.dialectText(settings.dialect)
-                    + " is not what " + addresses + " speak, " + ClusterIdentityFile.dialectText(detected));
+                    + " is not the dialect of " + addresses + ", " + ClusterIdentityFile.dialectText(detected));
         }
         if (detected == Dialect.RAFT_RS) {
             RaftifyJoinClusterResponse ticket = seeds.raftifyTicket(addresses, deadlineNanos);
@@ -234,9 +234,9 @@ final class NewMemberInitializer {
         }
         throw contradiction(
                 settings.id == 0
-                        ? settings.name("members") + ": none has the address " + ownAddress
+                        ? settings.name("members") + ": no entry has the address " + ownAddress
                                 + " of this node; correct it, or select one with " + settings.name("id")
-                        : settings.name("members") + ": none has the id " + Long.toUnsignedString(settings.id)
+                        : settings.name("members") + ": no entry has the id " + Long.toUnsignedString(settings.id)
                                 + " of this node");
     }
 

@@ -242,8 +242,8 @@ public final class RaftifyLeaderProxy {
         if (!configuration.contains(member)) {
             reply.done(VoidResult.DONE);
         } else if (configuration.voters().stream().allMatch(voter -> voter == member)) {
-            reply.failed(ReplyCallbackFactory.refused(MemberIds.nameOf(member)
-                    + " is the last voter, without which there is no cluster; close it instead"));
+            reply.failed(ReplyCallbackFactory.refused(
+                    MemberIds.nameOf(member) + " is the last voter and cannot be removed; close it instead"));
         } else if (member == id) {
             List<Long> others = new ArrayList<>(configuration.voters());
             others.remove(member);
@@ -338,7 +338,7 @@ public final class RaftifyLeaderProxy {
             requestTransfer(target, deadlineNanos, reply);
         } else {
             reply.failed(
-                    new Failure(Failure.Kind.NOT_LEADER, leader, MemberIds.nameOf(id) + " does not lead any more"));
+                    new Failure(Failure.Kind.NOT_LEADER, leader, MemberIds.nameOf(id) + " is no longer the leader"));
         }
     }
 

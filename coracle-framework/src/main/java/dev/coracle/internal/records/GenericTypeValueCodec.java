@@ -24,7 +24,7 @@ public final class GenericTypeValueCodec implements Codec.Shaped<@Nullable Objec
     public GenericTypeValueCodec(Type generic) {
         type = ResolvedJavaType.of(Object.class).resolve(generic);
         TypeEncodingResolver.require(
-                !type.raw().isPrimitive(), "type: " + type.name() + " must not be primitive; use its box");
+                !type.raw().isPrimitive(), "type: " + type.name() + " must not be primitive; use its wrapper class");
         values = generic.equals(Void.class) ? VOID : new TypeEncodingResolver().of(type, "type");
     }
 

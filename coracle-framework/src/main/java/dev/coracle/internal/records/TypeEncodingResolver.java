@@ -22,10 +22,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Resolves Java types to their encodings, once per type. */
 final class TypeEncodingResolver {
-    private static final String ALLOWED = "a primitive type or its box, String, BigDecimal, BigInteger, UUID, URI,"
-            + " Currency, a value of java.time, an enum, a record, a sealed interface that permits records and enums,"
-            + " or an array, List, Set, SortedSet, Map, SortedMap or Optional of these."
-            + " A generic record must be a component, with its type arguments";
+    private static final String ALLOWED =
+            "a primitive type or its wrapper class, String, BigDecimal, BigInteger, UUID, URI, Currency,"
+                    + " a value of java.time, an enum, a record, a sealed interface that permits records and"
+                    + " enums, or an array, List, Set, SortedSet, Map, SortedMap or Optional of these. A generic"
+                    + " record must be a component, with its type arguments";
 
     /**
      * The encodings of the records, sealed interfaces and enums resolved so far. Each is added before its parts, so

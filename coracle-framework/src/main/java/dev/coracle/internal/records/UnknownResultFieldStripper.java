@@ -126,7 +126,7 @@ final class UnknownResultFieldStripper {
         CodecSchema.Part part = optional(parts, index);
         if (part == null) {
             throw new LenientResultDecoder.UnknownComponentsException(
-                    "the result is of a later version than the present leader's");
+                    "the result is from a newer version than the current leader's");
         }
         return part;
     }

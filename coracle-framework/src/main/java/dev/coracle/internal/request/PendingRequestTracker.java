@@ -278,7 +278,7 @@ public final class PendingRequestTracker {
             }
             String limit = total > maxPendingBytes
                     ? "maxPendingBytes is " + maxPendingBytes
-                    : "and this group's part of the maxPendingBytes of all groups is " + share.limit() + " at present";
+                    : "and this group's share of the maxPendingBytes of all groups is currently " + share.limit();
             return ReplyCallbackFactory.failure(
                     Failure.Kind.OVERLOADED, "requests of " + (total - bytes) + " bytes are pending, " + limit);
         }

@@ -256,8 +256,8 @@ final class InFlightCall extends PendingCalls.Call {
             return report.list().reportsQueries() ? Contact.LEADS : Contact.DEPOSED;
         }
         if (destination.isCurrent()) {
-            destination.onRefusal(
-                    new Failure(Failure.Kind.NOT_LEADER, report.list().leader(), where() + ": it no longer leads"));
+            destination.onRefusal(new Failure(
+                    Failure.Kind.NOT_LEADER, report.list().leader(), where() + ": it is no longer the leader"));
         }
         return Contact.DEPOSED;
     }
@@ -290,8 +290,8 @@ final class InFlightCall extends PendingCalls.Call {
         } else if (request == Request.QUERY) {
             String what = attempt.task().isReadOnly() ? "query" : "call";
             String reason = route.sender.repeatsLostQueries()
-                    ? "two leaders have failed while they had the " + what + ", which may be the cause"
-                    : "the leader has failed while it had the " + what + ", and repeatLostQueries is off";
+                    ? "two leaders have failed while processing the " + what + ", which may be the cause"
+                    : "the leader has failed while processing the " + what + ", and repeatLostQueries is off";
             attempt.giveUp(new Failure(failure.kind(), failure.leader(), reason + ": " + failure.text()));
         } else {
             attempt.giveUp(failure);

@@ -20,7 +20,8 @@ public record InProcessRpcCaller(Supplier<@Nullable CallHandler> member) impleme
     public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
         CallHandler handler = member.get();
         if (handler == null) {
-            return CompletableFuture.failedFuture(CallException.otherCluster("the replica on this host does not run"));
+            return CompletableFuture.failedFuture(
+                    CallException.otherCluster("the replica on this host is not running"));
         }
         CompletableFuture<byte[]> outcome = new CompletableFuture<>();
         handler.handle(RawNode.NONE, kind, request, new CallHandler.Responder() {

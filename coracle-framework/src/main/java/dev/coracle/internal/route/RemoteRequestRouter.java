@@ -112,7 +112,7 @@ public final class RemoteRequestRouter extends LeaderRequestRouter {
             attempt.failed(ReplyCallbackFactory.failure(
                     Failure.Kind.OVERLOADED,
                     "group \"" + limit.group + "\": " + limit.calls.limit() / Limit.CALL_UNITS
-                            + " requests are pending, which is its part of the client's"));
+                            + " requests are pending, which is its share of the client's limit"));
         }
     }
 

@@ -47,8 +47,7 @@ public final class HungSnapshotCaptureDetector {
     /** Returns an error message that tells the operator what to do about a hanging member. */
     public static String describe(Member member) {
         return MemberIds.nameOf(member.id())
-                + " hangs while it pins its state, and other members might do the same. See its"
-                + " log, and restart or stop it";
+                + " hangs while capturing a snapshot, and other members might do the same. See its log, and restart or stop it";
     }
 
     /**

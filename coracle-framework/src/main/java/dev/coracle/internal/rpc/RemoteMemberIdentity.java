@@ -41,9 +41,10 @@ public record RemoteMemberIdentity(long clusterId, long id, long incarnation) {
         if (known == 0 || known == actual) {
             return null;
         }
-        return MemberIds.nameOf(id) + " is known with the data directory " + Long.toHexString(known) + ", this one is "
-                + Long.toHexString(actual) + ": its directory was emptied or replaced, and what it voted for or"
-                + " acknowledged is lost. Start it with its original directory, not an older copy; or let it join the"
-                + " cluster as a new node, with an empty directory";
+        return MemberIds.nameOf(id) + " is registered with the data directory " + Long.toHexString(known)
+                + ", this one is " + Long.toHexString(actual)
+                + ": its directory was emptied or replaced, and its votes and acknowledged entries are lost."
+                + " Start it with its original directory, not an older copy; or let it join the cluster as a"
+                + " new node, with an empty directory";
     }
 }

@@ -202,7 +202,7 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
             return this;
         }
         int stated = in.int32("level");
-        ByteReader.require(stated >= 0 && stated != STATED_ON_DISK, "level", stated + " is no level");
+        ByteReader.require(stated >= 0 && stated != STATED_ON_DISK, "level", stated + " is not a valid level");
         return new CompatibilityVersion(stated, in.int8("onDisk") != 0, application);
     }
 

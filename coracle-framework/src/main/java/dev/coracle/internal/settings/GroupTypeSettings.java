@@ -66,7 +66,7 @@ public record GroupTypeSettings<C, R extends @Nullable Object, S extends StateMa
         }
         for (Function<String, ? extends RaftListener> listener : listeners) {
             replica.listeners.add(
-                    Objects.requireNonNull(listener.apply(group), "the function of the type returned no listener"));
+                    Objects.requireNonNull(listener.apply(group), "the group type's factory returned no listener"));
         }
         return replica;
     }

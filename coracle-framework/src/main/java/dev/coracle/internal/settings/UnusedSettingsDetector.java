@@ -44,7 +44,7 @@ public final class UnusedSettingsDetector {
     public List<String> ofHost() {
         List<String> found = new ArrayList<>(ofMember(host));
         if (!host.publishers.isEmpty() && !hasEffects) {
-            found.add(warning(host, "publisher", "no type has a machine that implements ActiveStateMachine"));
+            found.add(warning(host, "publisher", "no type has a state machine that implements ActiveStateMachine"));
         }
         if (!host.leaderZone.isEmpty() && !hasReplicas) {
             found.add(warning(host, "leaderZone", "no type has a number of replicas"));
@@ -53,7 +53,7 @@ public final class UnusedSettingsDetector {
             found.add(warning(
                     host,
                     "keepKeys",
-                    "it is for the application's types without a keepKeys of their own, and there is none"));
+                    "it applies only to the application's types without a keepKeys of their own, and there is none"));
         }
         return found;
     }
@@ -65,7 +65,7 @@ public final class UnusedSettingsDetector {
             found.add(warning(member, "id", "with " + member.name("join") + ", the cluster assigns the id"));
         }
         if (member.kind.equals(ApplicationKindCompatibility.STORE) && member.keepKeysGiven) {
-            found.add(warning(member, "keepKeys", "a store's commands have no request keys"));
+            found.add(warning(member, "keepKeys", "a store's commands have no idempotency keys"));
         }
         if (member.kind.equals(ApplicationKindCompatibility.STORE) && member.maxEffectBytes != 0) {
             found.add(warning(member, "maxEffectBytes", "a store's commands have no effects"));

@@ -66,7 +66,7 @@ public final class ChunkedSnapshotSection {
             lengthBytes = (lengthBytes + count) % Integer.BYTES;
             if (lengthBytes == 0) {
                 if (length < 0 || length > MAX_BYTES) {
-                    throw new IOException("a piece of the snapshot's effects has " + length
+                    throw new IOException("a chunk of the snapshot's effects has " + length
                             + " bytes, and must have at most " + MAX_BYTES);
                 }
                 remaining = length;

@@ -248,18 +248,18 @@ public final class DivergenceDetector implements HeartbeatNotes {
                     name() + " has applied different entries than " + MemberIds.nameOf(found.leader)
                             + (outvoted
                                     ? ", with which a majority agrees"
-                                    : ", its leader, and no majority says which of the two is right")
+                                    : ", its leader, and no majority confirms either of them")
                             + ": up to index " + found.own.index() + " the hash of all entries is " + hex(found.own)
                             + " here and " + hex(found.leaderPoint) + " there. " + advice());
         }
     }
 
     private static String advice() {
-        return "Its log or memory was damaged, it runs a different version, or the others were restored from older"
-                + " copies: then its directory may be the only one that has the acknowledged writes. KEEP IT."
-                + " If only some members skip an entry, correct that setting. Otherwise, if the"
-                + " others are right, check disk and memory, set the directory aside, remove the member, and let it"
-                + " join again with an empty one";
+        return "Its log or memory was damaged, it runs a different version, or the others were restored"
+                + " from older copies: then its directory may be the only one that has the acknowledged"
+                + " writes. KEEP IT. If only some members skip an entry, correct that setting. Otherwise, if"
+                + " the others are right, check disk and memory, move the directory aside, remove the member,"
+                + " and let it join again with an empty one";
     }
 
     // ---- the leader
@@ -289,10 +289,10 @@ public final class DivergenceDetector implements HeartbeatNotes {
         }
         if (isMajorityDiffering(members.configuration().voters())
                 || isMajorityDiffering(members.configuration().votersOutgoing())) {
-            throw new StateDivergedException(
-                    name() + " leads and has applied different entries than a majority of its cluster: "
-                            + "up to index " + own.index() + " the hash of all entries is " + hex(own) + " here and "
-                            + hex(reported) + " on " + MemberIds.nameOf(from) + ". " + advice());
+            throw new StateDivergedException(name()
+                    + " is the leader and has applied different entries than a majority of its cluster: up to index "
+                    + own.index() + " the hash of all entries is " + hex(own) + " here and " + hex(reported) + " on "
+                    + MemberIds.nameOf(from) + ". " + advice());
         }
     }
 

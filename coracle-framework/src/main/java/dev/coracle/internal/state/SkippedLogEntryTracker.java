@@ -126,7 +126,7 @@ public final class SkippedLogEntryTracker {
     public List<String> warnings() {
         return pending.stream()
                 .map(index -> "it is configured to skip a command at entry " + index
-                        + ", and has not met one there: check the index")
+                        + ", but found none there: check the index")
                 .toList();
     }
 }

@@ -60,7 +60,7 @@ public final class SnapshotExceptionTranslator {
         try {
             ApplicationCodeInvoker.run(PinnedState::close, state);
         } catch (ApplicationCodeInvoker.FailedException e) {
-            e.log(log.named("closing a pinned state failed"));
+            e.log(log.named("closing a state snapshot failed"));
         }
     }
 

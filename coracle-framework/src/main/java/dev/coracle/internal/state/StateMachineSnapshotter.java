@@ -52,7 +52,8 @@ public interface StateMachineSnapshotter {
             @Override
             public void restore(long index, boolean checkpoint, InputStream data) throws IOException {
                 if (checkpoint) {
-                    throw new IOException("it is a checkpoint of a DiskStateMachine, and this state machine is none");
+                    throw new IOException(
+                            "it is a checkpoint of a DiskStateMachine, and this state machine is not a DiskStateMachine");
                 }
                 machine.restore(data);
             }

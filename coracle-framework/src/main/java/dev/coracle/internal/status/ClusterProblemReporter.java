@@ -22,7 +22,7 @@ public final class ClusterProblemReporter {
      */
     private static final long MIN_FREE_BYTES = 1L << 30;
 
-    private static final String UNSERVED = "groups that no host serves as their leader, so that their requests fail: ";
+    private static final String UNSERVED = "groups without a leader, whose requests fail: ";
 
     private final List<MemberReport> reports;
     private final List<String> found = new ArrayList<>();
@@ -125,7 +125,7 @@ public final class ClusterProblemReporter {
             }
         }
         if (unreachable > 0 && voters - unreachable - 1 <= voters / 2 && voters - unreachable > voters / 2) {
-            found.add("no other voter may fail now: start those that do not answer, or replace them");
+            found.add("the cluster cannot tolerate another failure: start the unreachable voters, or replace them");
         }
     }
 

@@ -37,10 +37,10 @@ public final class SafeStopEvaluator {
                 .filter(MemberReport::isAnswered)
                 .forEach(report -> answers.put(report.member().id(), ReplicaReport.of(report, voters)));
         if (!members.contains(id)) {
-            restartRefusals.add(MemberIds.nameOf(id) + " is no member; the members are "
+            restartRefusals.add(MemberIds.nameOf(id) + " is not a member; the members are "
                     + members.stream().map(Long::toUnsignedString).toList());
         } else if (answers.isEmpty()) {
-            restartRefusals.add("no member has told its status");
+            restartRefusals.add("no member has reported its status");
         } else {
             judge(name, answers, voters, intendedVoters);
         }
@@ -81,7 +81,7 @@ public final class SafeStopEvaluator {
 
     private void judgeGroups(List<HostStatusRpc.Content> hosts) {
         if (hosts.isEmpty()) {
-            restartRefusals.add("no host has told the status of its groups");
+            restartRefusals.add("no host has reported the status of its groups");
         }
         Map<String, Map<Long, ReplicaReport>> groups = new TreeMap<>();
         Map<String, HostStatusRpc.Assigned> assigned = new TreeMap<>();

@@ -145,8 +145,7 @@ public final class ClusterStateVerifier {
                                                 .certainty()
                                         == Failure.Certainty.UNKNOWN) {
                                     onSilence.accept(MemberIds.nameOf(member.id())
-                                            + " was the first to pin its state, and has not returned; "
-                                            + "other members might hang too: "
+                                            + " was the first to capture its state, and has not returned; other members might hang too: "
                                             + RpcClientUtils.text(error));
                                 } else {
                                     tryOthers.run();
@@ -229,7 +228,7 @@ public final class ClusterStateVerifier {
             case WAITING ->
                 poll(
                         member,
-                        StateDigestResponse.failed("it is behind, or has caught up by a snapshot; try again"),
+                        StateDigestResponse.failed("it is behind, or has caught up from a snapshot; try again"),
                         sinceNanos,
                         result);
         }
@@ -277,7 +276,7 @@ public final class ClusterStateVerifier {
             return StateDigestResponse.failed("it does not answer: " + text);
         }
         if (RpcClientUtils.isOtherCluster(error)) {
-            return StateDigestResponse.failed("its replica does not run at its address");
+            return StateDigestResponse.failed("its replica is not running at its address");
         }
         boolean older = RpcClientUtils.isUnknownKind(CallKind.DIGEST, text)
                 || ProtocolErrorPhrase.NOT_A_MEMBERS_CERTIFICATE.isIn(text);

@@ -155,7 +155,7 @@ public final class LocalStateDigester {
             try {
                 ApplicationCodeInvoker.run(StateMachine.PinnedState::close, state);
             } catch (ApplicationCodeInvoker.FailedException e) {
-                e.log(log.named("closing a pinned state failed"));
+                e.log(log.named("closing a state snapshot failed"));
             } finally {
                 permit.release();
             }

@@ -26,7 +26,7 @@ final class StateDigestComparison {
             if (reply.stage() != StateDigestResponse.Stage.DONE) {
                 missing.put(id, reply.text());
             } else if (reply.index() != index) {
-                missing.put(id, "it pinned its state at another index; try again");
+                missing.put(id, "it captured its state at another index; try again");
             } else {
                 digests.put(id, reply.text());
                 reply.members().stream()

@@ -61,7 +61,7 @@ public final class CheckpointFormatActivator {
 
     private void explain(Failure failure) {
         if (explained.compareAndSet(false, true)) {
-            LOG.info("the cluster cannot require checkpoints yet, and tries again by itself: {}", failure.text());
+            LOG.info("the cluster cannot require checkpoints yet, and will retry: {}", failure.text());
         }
     }
 }

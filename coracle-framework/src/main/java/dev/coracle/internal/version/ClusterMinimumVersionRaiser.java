@@ -160,7 +160,7 @@ public final class ClusterMinimumVersionRaiser implements RaiseMinimumVersionTas
                     return;
                 }
                 commit(new EntryEnvelope.RequireVersion(needed).encode(), () -> {
-                    LOG.info("the cluster requires {} from now on", needed);
+                    LOG.info("the cluster now requires {}", needed);
                     reply.done(VoidResult.DONE);
                 });
             });

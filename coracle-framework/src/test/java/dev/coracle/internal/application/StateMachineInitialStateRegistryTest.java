@@ -111,7 +111,7 @@ class StateMachineInitialStateRegistryTest {
             assertThat(raft.propose("one").join()).isEqualTo(1);
         }
         assertThat(machine.callers).hasSize(1);
-        assertThatThrownBy(builder(machine)::start).hasMessageContaining("give this start a new one");
+        assertThatThrownBy(builder(machine)::start).hasMessageContaining("create a new instance");
     }
 
     @Test

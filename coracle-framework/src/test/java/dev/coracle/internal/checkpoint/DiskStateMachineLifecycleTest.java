@@ -575,7 +575,7 @@ class DiskStateMachineLifecycleTest {
         b.close();
         var alone = builder("a", new FileJournal()).snapshotEntries(1).start();
         started.add(alone);
-        assertThatThrownBy(() -> alone.snapshot().join()).hasMessageContaining("too few voters have answered");
+        assertThatThrownBy(() -> alone.snapshot().join()).hasMessageContaining("too few voters have confirmed");
         var last = start("b", new Journal());
         alone.propose("three").join();
         assertThat(root.resolve("a/checkpoints")).doesNotExist();

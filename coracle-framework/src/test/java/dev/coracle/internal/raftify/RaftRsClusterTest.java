@@ -325,7 +325,7 @@ class RaftRsClusterTest {
         assertThatThrownBy(() -> cluster.start(
                         "b", builder -> builder.dialect(Dialect.NATIVE).join(address)))
                 .isInstanceOf(StartException.class)
-                .hasMessageContaining("dialect: native is not what");
+                .hasMessageContaining("dialect: native is not the dialect of ");
         cluster.stop("a");
         assertThatThrownBy(() -> cluster.start("a", builder -> builder.dialect(Dialect.NATIVE)))
                 .isInstanceOf(StartException.class)

@@ -148,8 +148,7 @@ class DivergenceDetectorTest {
         assertThatThrownBy(() -> heartbeat(1, 2, 3))
                 .isInstanceOf(StateDivergedException.class)
                 .hasMessageStartingWith(
-                        "node 1 leads and has applied different entries than a majority of its cluster: up to"
-                                + " index 5 ")
+                        "node 1 is the leader and has applied different entries than a majority of its cluster: up to index 5 ")
                 .hasMessageContaining("on node 3");
         // The others agree with the next leader, and nothing is held against them.
         for (int i = 0; i < 2 * DivergenceDetector.MAX_MISMATCH_HEARTBEATS; i++) {
@@ -186,7 +185,7 @@ class DivergenceDetectorTest {
         assertThatThrownBy(() -> heartbeat(1, 2))
                 .isInstanceOf(StateDivergedException.class)
                 .hasMessageStartingWith(
-                        "node 2 has applied different entries than node 1, its leader, and no majority says");
+                        "node 2 has applied different entries than node 1, its leader, and no majority confirms either");
     }
 
     @Test

@@ -158,8 +158,9 @@ class DivergenceTest {
         isDamaged = id -> true;
         leader.propose("right").join();
         assertThat(leader.stopped().get(30, TimeUnit.SECONDS).text())
-                .startsWith("node " + leader.id() + " leads and has applied different entries than a majority of its"
-                        + " cluster: up to index ");
+                .startsWith(
+                        "node " + leader.id()
+                                + " is the leader and has applied different entries than a majority of its cluster: up to index ");
         List<Raft<String, Long, Journal>> others =
                 rafts.stream().filter(raft -> raft != leader).toList();
         Raft<String, Long, Journal> next = Cluster.leaderOf(others);
@@ -176,7 +177,7 @@ class DivergenceTest {
         isDamaged = id -> true;
         leader.propose("right").join();
         Raft<String, Long, Journal> follower = rafts.get(leader == rafts.get(0) ? 1 : 0);
-        assertThat(follower.stopped().get(30, TimeUnit.SECONDS).text()).contains("no majority says which of the two");
+        assertThat(follower.stopped().get(30, TimeUnit.SECONDS).text()).contains("no majority confirms either of them");
     }
 
     @Test

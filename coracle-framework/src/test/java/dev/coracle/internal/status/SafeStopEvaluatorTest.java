@@ -74,7 +74,7 @@ class SafeStopEvaluatorTest {
     @Test
     void anyHostOfAHealthyGroupMayGoButNoStranger() {
         ALL.forEach(host -> assertThat(check(host)).isEqualTo(new StopCheck(List.of(), List.of(), List.of())));
-        assertThat(check(9).restartRefusals()).containsExactly("node 9 is no member; the members are [1, 2, 3]");
+        assertThat(check(9).restartRefusals()).containsExactly("node 9 is not a member; the members are [1, 2, 3]");
     }
 
     @Test

@@ -262,7 +262,7 @@ public final class SharedThreadPools implements AutoCloseable {
                 agent.abandon();
                 Thread thread = handle.runner();
                 LOGGER.warn(
-                        "closing node {} does not wait any longer for its worker {}, which is at {}",
+                        "the shutdown of node {} stopped waiting for its worker {}, which is at {}",
                         Long.toUnsignedString(node.id()),
                         agent.name(),
                         thread == null ? "the queue for a thread" : List.of(thread.getStackTrace()));

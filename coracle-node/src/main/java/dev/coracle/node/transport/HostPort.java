@@ -49,7 +49,7 @@ public record HostPort(String host, int port) {
         String host = address.substring(0, Math.max(0, colon));
         if (host.indexOf(',') >= 0 && host.indexOf(':') >= 0) {
             throw new IllegalArgumentException(
-                    field + " " + address + " must be one host:port; give each address as an argument of its own");
+                    field + " " + address + " must be one host:port; give each address as a separate argument");
         } else if (host.startsWith("[") && host.endsWith("]")) {
             host = host.substring(1, host.length() - 1);
         } else if (host.indexOf(':') >= 0) {

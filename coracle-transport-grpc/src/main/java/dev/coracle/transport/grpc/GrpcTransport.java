@@ -81,7 +81,7 @@ public final class GrpcTransport implements Transport {
      */
     private static final int SNAPSHOT_THREADS = 4;
 
-    private static final String NO_LONGER_LEADS = "this node no longer leads";
+    private static final String NO_LONGER_LEADS = "this node is no longer the leader";
 
     private final GrpcSettings config;
     private final SingleThreadScheduler scheduler = new SingleThreadScheduler("coracle-net-timer");
@@ -138,9 +138,7 @@ public final class GrpcTransport implements Transport {
     }
 
     private String name() {
-        return config.admission.isWaiting()
-                ? "the temporary port of a node without an id"
-                : TransportLogging.node(config.id);
+        return config.admission.isWaiting() ? "the bootstrap listener" : TransportLogging.node(config.id);
     }
 
     private GrpcClient clientOf(LocalGroupRegistration group) {

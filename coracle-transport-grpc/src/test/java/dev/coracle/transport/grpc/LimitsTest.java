@@ -171,7 +171,7 @@ class LimitsTest {
         }
         GrpcClient late = client();
         late.calls.closeStreams();
-        assertOverloaded(late.call(address, COMMAND, NOTHING, LONG), "connections of more clients");
+        assertOverloaded(late.call(address, COMMAND, NOTHING, LONG), "more client connections");
         assertThat(commands).hasValue(0);
         assertThat(late.call(address, JOIN, NOTHING, LONG)).succeedsWithin(LONG);
         assertThat(early.call(address, ECHO, NOTHING, LONG)).succeedsWithin(LONG);

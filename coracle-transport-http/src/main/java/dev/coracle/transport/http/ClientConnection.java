@@ -257,7 +257,8 @@ abstract class ClientConnection extends ChannelInboundHandlerAdapter {
 
     private void onObject(HttpObject object) {
         if (object.decoderResult().isFailure()) {
-            end("its answer is no HTTP: " + reason(object.decoderResult().cause()));
+            end("its response is not valid HTTP: "
+                    + reason(object.decoderResult().cause()));
             return;
         }
         if (object instanceof HttpResponse head) {

@@ -157,7 +157,7 @@ final class HttpPostSender {
             QueuedMessage sent = underWay;
             PeerHttpResponse outcome = answer;
             if (sent == null || outcome == null) {
-                end("an answer to nothing");
+                end("an unexpected response");
                 return;
             }
             underWay = null;

@@ -126,7 +126,7 @@ final class HttpServer {
                 : String.valueOf(failure.getMessage()).replaceAll("\\p{Cc}", "?");
         if (tlsFailures.size() < MAX_TLS_WARNINGS && tlsFailures.add(reason)) {
             LOG.warn(
-                    "TLS failed for a connection from {}: {}; repetitions are not logged",
+                    "TLS failed for a connection from {}: {}; further occurrences are not logged",
                     caller.remoteAddress(),
                     reason);
         }

@@ -136,7 +136,7 @@ public final class HttpTransport implements Transport {
 
     @Override
     public void cancelSnapshots(long group) {
-        context.run(() -> peers.cancelSnapshots("this node no longer leads"));
+        context.run(() -> peers.cancelSnapshots("this node is no longer the leader"));
     }
 
     @Override

@@ -101,7 +101,7 @@ final class OutgoingSnapshot {
         }
         ended = true;
         if (failure == null) {
-            LOG.info("snapshot {} to {} at {}: stored there", message.snapshot().index(), link.name(), address);
+            LOG.info("snapshot {} to {} at {}: delivered", message.snapshot().index(), link.name(), address);
             link.activate();
         } else {
             LOG.warn("snapshot {} to {} at {}: {}", message.snapshot().index(), link.name(), address, failure);
@@ -233,7 +233,7 @@ final class OutgoingSnapshot {
         void onAnswerEnd() {
             PeerHttpResponse outcome = answer;
             if (outcome == null) {
-                end("an answer without a beginning");
+                end("a response without a header");
             } else if (outcome.isDone() && complete) {
                 close();
                 stop();

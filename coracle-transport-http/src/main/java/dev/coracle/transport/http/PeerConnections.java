@@ -166,7 +166,7 @@ final class PeerConnections {
             context.snapshotStatus(peer, true);
         } else if (snapshot != null) {
             LOG.warn(
-                    "snapshot {} to {}: another one is on its way",
+                    "snapshot {} to {}: another transfer is in progress",
                     message.snapshot().index(),
                     name());
             context.snapshotStatus(peer, true);

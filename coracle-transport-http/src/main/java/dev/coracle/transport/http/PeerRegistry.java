@@ -80,7 +80,11 @@ final class PeerRegistry {
         long strangers =
                 links.values().stream().filter(link -> !link.isMember()).count();
         if (strangers == MOST_STRANGERS) {
-            LOG.debug("{} at {} is not noted: there are {} strangers", TransportContext.name(id), urls, strangers);
+            LOG.debug(
+                    "{} at {} is ignored: there are {} unknown peers already",
+                    TransportContext.name(id),
+                    urls,
+                    strangers);
             return;
         }
         try {
@@ -88,11 +92,11 @@ final class PeerRegistry {
                     PeerAddress.parse(urls.split(",", 2)[0], context.config.tls(), RaftHttpProtocol.PEER_URLS);
             PeerConnections link = new PeerConnections(context, id);
             if (links.putIfAbsent(id, link) == null) {
-                LOG.info("{} at {}: no member yet, but it gets answers", link.name(), address);
+                LOG.info("{} at {}: not a member yet, but it will receive responses", link.name(), address);
                 link.setAddress(address, false);
             }
         } catch (IllegalArgumentException e) {
-            LOG.debug("{} told where it is, but {}", TransportContext.name(id), e.getMessage());
+            LOG.debug("{} announced its address, but {}", TransportContext.name(id), e.getMessage());
         }
     }
 

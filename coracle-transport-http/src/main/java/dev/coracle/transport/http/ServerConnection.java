@@ -85,7 +85,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
         clearDeadline();
         deadline = context.later(
                 () -> {
-                    LOG.debug("closing the connection from {}: nothing came", channel.remoteAddress());
+                    LOG.debug("closing the connection from {}: no data was received", channel.remoteAddress());
                     ignore(channel.close());
                 },
                 limit.toNanos());
@@ -201,7 +201,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
 
     private void onObject(HttpObject object) {
         if (stream != null || object.decoderResult().isFailure()) {
-            LOG.debug("closing the connection from {}: it does not keep to the protocol", channel.remoteAddress());
+            LOG.debug("closing the connection from {}: protocol violation", channel.remoteAddress());
             ignore(channel.close());
         } else if (object instanceof HttpRequest request) {
             place.spoke();

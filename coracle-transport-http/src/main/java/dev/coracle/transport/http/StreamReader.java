@@ -104,7 +104,7 @@ final class StreamReader {
             watchdog = new InactivityWatchdog(
                     context.loop,
                     context.config.silenceTimeout,
-                    () -> onSilent("no sign of life for " + context.config.silenceTimeout.toMillis() + " ms"));
+                    () -> onSilent("no heartbeat for " + context.config.silenceTimeout.toMillis() + " ms"));
         }
 
         private void onSilent(String trouble) {

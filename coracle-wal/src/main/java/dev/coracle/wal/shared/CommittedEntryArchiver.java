@@ -131,7 +131,7 @@ final class CommittedEntryArchiver {
                 batch.add(append);
                 bytes += append.bytes;
             } else if (batch.isEmpty()) {
-                throw new IOException("the disk has no room for " + append.bytes + " bytes of entries");
+                throw new IOException("the disk has no space for " + append.bytes + " bytes of entries");
             } else {
                 break;
             }

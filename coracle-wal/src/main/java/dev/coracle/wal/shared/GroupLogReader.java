@@ -113,7 +113,7 @@ final class GroupLogReader {
         Exception cause = problem == null ? new IOException("none is recorded") : problem;
         throw new GroupStorageException(
                 image.key(),
-                "it begins behind index " + base + ", and no snapshot covers that (" + cause.getMessage() + ")",
+                "it begins after index " + base + ", and no snapshot covers that (" + cause.getMessage() + ")",
                 cause);
     }
 }

@@ -63,7 +63,7 @@ final class SharedJournal {
      * advance, because the heap may be full at that point.
      */
     private final StorageException interrupted = new StorageException(
-            "a write to the shared log was interrupted by an error, such as a full heap. Start the host again");
+            "a write to the shared log was interrupted by an error, such as a full heap. Restart the host");
 
     SharedJournal(WalLogStore wal, long walGroup, long lastIndex, long weight) {
         this.wal = wal;

@@ -167,7 +167,7 @@ public final class EntityHandlerRunner<S> {
      */
     private void log(String key, Throwable thrown) {
         if (Long.bitCount(++failures) == 1 || LOG.isDebugEnabled()) {
-            String text = "a rule of \"" + group + "\" threw for " + EntityStringValidator.quoted(key)
+            String text = "a handler of \"" + group + "\" threw for " + EntityStringValidator.quoted(key)
                     + ", and has changed nothing (" + failures + " since the start)";
             try {
                 LOG.warn(text, EntityStringValidator.loggable(thrown, 8));

@@ -216,7 +216,7 @@ public final class EtcdCall implements Executor {
     public boolean send(EtcdResponse response) {
         if (isOpen() && !maybeWrite(response, false)) {
             close(Status.UNAVAILABLE.withDescription("response: its " + response.size()
-                    + " bytes were dropped, because clients have not taken earlier ones; the write has taken effect"));
+                    + " bytes were dropped, because clients have not read earlier ones; the write has taken effect"));
         }
         return isOpen();
     }

@@ -32,7 +32,7 @@ public final class EtcdErrors {
     public static final Status NO_REQUEST =
             Status.INVALID_ARGUMENT.withDescription("request: it is missing; send one message");
     static final Status BEHIND =
-            Status.UNAVAILABLE.withDescription("this member does not keep up with its leader; use another member");
+            Status.UNAVAILABLE.withDescription("this member is lagging behind its leader; use another member");
 
     private static final Status TIMED_OUT = etcd(Status.UNAVAILABLE, "request timed out");
     private static final Status NO_SPACE = etcd(Status.RESOURCE_EXHAUSTED, "mvcc: database space exceeded");
@@ -61,7 +61,7 @@ public final class EtcdErrors {
         LOG.error("a call of etcd's API failed unexpectedly", cause);
         return cause instanceof OutOfMemoryError
                 ? Status.UNAVAILABLE.withDescription("the member ran out of memory; a write may have taken effect")
-                : Status.INTERNAL.withDescription("the call failed unexpectedly; the member's log says how");
+                : Status.INTERNAL.withDescription("the call failed unexpectedly; see the member's log");
     }
 
     /**

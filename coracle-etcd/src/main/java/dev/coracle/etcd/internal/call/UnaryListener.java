@@ -73,7 +73,7 @@ final class UnaryListener<T> extends CallListener {
         if (call.waitsForRoom() && ++waitingTicks > MAX_WAITING_TICKS) {
             call.close(
                     Status.UNAVAILABLE.withDescription(
-                            "response: it has found no room, because clients are slow to take earlier ones; read less, or try again"));
+                            "response: no buffer space is available, because clients are slow to read earlier ones; read less, or try again"));
         }
     }
 

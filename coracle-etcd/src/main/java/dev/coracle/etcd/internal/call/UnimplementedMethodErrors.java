@@ -28,7 +28,7 @@ public final class UnimplementedMethodErrors {
             case "etcdserverpb.Maintenance/Hash", "etcdserverpb.Maintenance/HashKV" -> "use 'coracle cluster verify'";
             case "etcdserverpb.Maintenance/Downgrade" -> "restart the members one by one with the other version";
             case "etcdserverpb.Maintenance/Alarm" ->
-                "alarms cannot be raised; NOSPACE is listed by itself while the store is full";
+                "alarms cannot be raised; NOSPACE is listed automatically while the store is full";
             default -> "it serves KV, Watch, Lease, Lock, Election, MemberList and Status";
         };
     }

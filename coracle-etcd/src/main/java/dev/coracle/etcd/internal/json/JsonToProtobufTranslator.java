@@ -141,14 +141,14 @@ public final class JsonToProtobufTranslator {
     }
 
     private static byte[] base64(JsonReader in, Field field) throws IOException {
-        expect(in, JsonToken.STRING, "a text in base64");
+        expect(in, JsonToken.STRING, "a base64 string");
         // Remove line breaks, which the base64 command inserts.
         String text = in.nextString().replace("\n", "").replace("\r", "");
         try {
             return (text.contains("-") || text.contains("_") ? Base64.getUrlDecoder() : Base64.getDecoder())
                     .decode(text);
         } catch (IllegalArgumentException e) {
-            throw malformed(field.name() + " must be a text in base64, not " + text);
+            throw malformed(field.name() + " must be a base64 string, not " + text);
         }
     }
 

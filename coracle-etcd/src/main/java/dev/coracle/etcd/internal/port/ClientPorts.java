@@ -151,7 +151,7 @@ public final class ClientPorts {
     private void logClosing(Channel channel, String reason) {
         SocketAddress remote = channel.remoteAddress();
         if (remote != null && loggedHosts.add(remote, reason)) {
-            LOG.warn("closing a client's connection from {}: {}; repetitions are not logged", remote, reason);
+            LOG.warn("closing a client's connection from {}: {}; further occurrences are not logged", remote, reason);
         }
     }
 

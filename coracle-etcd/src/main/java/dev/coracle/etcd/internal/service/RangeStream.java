@@ -70,7 +70,7 @@ final class RangeStream implements StreamHandler {
                             call.maybeSend(response)
                                     ? Status.OK
                                     : Status.UNAVAILABLE.withDescription(
-                                            "there is no room for the response; try again")));
+                                            "there is no buffer space for the response; try again")));
         } else {
             call.whenDone(request.serializable() ? backend.startedState() : backend.latestState(), state -> {
                 headerRevision = state.revision();

@@ -38,7 +38,7 @@ public final class ChecksumMismatchResolver {
      * timers that it computed differ from the digests in the log.
      */
     public static final String UNREADY =
-            "its effects differ from those in the log; give it the application that the other members have, or replace it";
+            "its effects differ from those in the log; deploy the application version of the other members, or replace it";
 
     /**
      * The minimum interval between two attempts to transfer the leadership, counted in polls of the voters (one per

@@ -45,7 +45,8 @@ final class EffectEnablementProposer {
             boolean active) {
         this.state = state;
         this.proposals = proposals;
-        begun = new DeferredRequestQueue(proposals, timer, "begun the group's effects", this::isApplied, this::logNext);
+        begun = new DeferredRequestQueue(
+                proposals, timer, "enabled the group's effects", this::isApplied, this::logNext);
         this.versions = versions;
         this.group = group;
         clusterId = identity.clusterId();

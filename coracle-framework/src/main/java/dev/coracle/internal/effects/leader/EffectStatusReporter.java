@@ -152,7 +152,7 @@ public final class EffectStatusReporter {
         List<String> warnings = new ArrayList<>();
         late.stream().limit(MAX_LISTED).map(this::describe).forEach(warnings::add);
         if (late.size() > MAX_LISTED) {
-            warnings.add("the effects for " + (late.size() - MAX_LISTED) + " more topics and groups wait too");
+            warnings.add("the effects for " + (late.size() - MAX_LISTED) + " more topics and groups are also delayed");
         }
         List<Gap> open = gaps();
         if (!open.isEmpty()) {
@@ -182,14 +182,14 @@ public final class EffectStatusReporter {
         for (EffectMemoryLimits.Part part : List.of(limits.backlog, limits.timers, limits.received)) {
             if (part.fill() >= WARNING_FILL) {
                 warnings.add(part.describe()
-                        + (part.isFull() ? "; it refuses commands" : "; there it will refuse commands"));
+                        + (part.isFull() ? "; it refuses commands" : "; at the limit, it will refuse commands"));
             }
         }
         // Warn if the memory for idempotency keys is nearly full. Skip the warning if the oldest key expired a while
         // ago, because the memory of expired keys is freed when new keys need it.
         if (limits.keys.fill() >= WARNING_FILL
                 && since(counts.firstExpiryMillis()).compareTo(PATIENCE) < 0) {
-            warnings.add(limits.keys.describe() + "; there it refuses new keys until old ones expire");
+            warnings.add(limits.keys.describe() + "; at the limit, it refuses new keys until old ones expire");
         }
         return warnings;
     }
@@ -216,7 +216,7 @@ public final class EffectStatusReporter {
     }
 
     private String describe(EffectState.Pending pending) {
-        return nameOf(pending.address()) + " wait (" + pending.count() + ", the oldest for "
+        return nameOf(pending.address()) + " are delayed (" + pending.count() + ", the oldest for "
                 + since(pending.oldest().timeMillis()).toSeconds() + " s): " + reasonFor(pending);
     }
 

@@ -78,7 +78,7 @@ public final class InterGroupMessageReceiver<C> {
         EffectMemoryLimits.Part full = fullFor(delivery, true);
         Failure refusal = refusalOf(delivery);
         if (settings.group.isEmpty()) {
-            reply.failed(ReplyCallbackFactory.refused("only the groups of a RaftHost take messages"));
+            reply.failed(ReplyCallbackFactory.refused("only the groups of a RaftHost accept messages"));
         } else if (beginPolicy.hasIdentity()
                 && addresses.accepts(delivery)
                 && !delivery.messages().get(0).id().isAfter(known.last())) {
@@ -99,7 +99,7 @@ public final class InterGroupMessageReceiver<C> {
     private @Nullable Failure refusalOf(InterGroupMessageBatch delivery) {
         if (!addresses.accepts(delivery)) {
             return ReplyCallbackFactory.refused(
-                    "one of the two groups has been replaced or deleted, or the recipient's host has not heard of the sender yet");
+                    "one of the two groups has been replaced or deleted, or the recipient's host does not know the sender yet");
         }
         return deletionFence.isComplete() ? GroupDeletionFence.REFUSAL : null;
     }

@@ -80,7 +80,7 @@ public final class MessageAckFetcher {
         }
         MessageRecipientIdRecorder.Target target = addresses.targetOf(address);
         if (target == null) {
-            reply.failed(ReplyCallbackFactory.refused("the recipient's host has not heard of the sender yet"));
+            reply.failed(ReplyCallbackFactory.refused("the recipient's host does not know the sender yet"));
             return;
         }
         // If the query to the sender fails, report the failure as a timeout. The sender then retries its messages with

@@ -22,8 +22,9 @@ import org.jspecify.annotations.Nullable;
 public final class MessageGapTracker {
     private static final String GAP = "the two groups are from different moments";
 
-    static final String RECIPIENT_GONE = GAP
-            + ": this one was restored or recovered, and the recipient is gone. Restore that from the same backup, or have the messages returned with `cluster effects --accept-gap`";
+    static final String RECIPIENT_GONE =
+            GAP + ": the sender was restored or recovered, and the recipient is gone. Restore the recipient"
+                    + " from the same backup, or have the messages returned with `cluster effects --accept-gap`";
 
     private record Found(long recipientCluster, EffectLogEntry.CloseGap ends) {}
 
@@ -46,14 +47,14 @@ public final class MessageGapTracker {
     static String describe(EffectId delivered, EffectId received) {
         return GAP
                 + (delivered.equals(EffectId.NONE)
-                        ? ": this one knows of no earlier message, since it was restored or that one was deleted"
-                        : ": this one has delivered up to " + delivered)
-                + ", and that one has received up to " + received
+                        ? ": the sender knows of no earlier message, since it was restored or the recipient was deleted"
+                        : ": the sender has delivered up to " + delivered)
+                + ", and the recipient has received up to " + received
                 + (delivered.isAfter(received)
-                        ? ". The messages between are lost"
-                        : ". The messages between were applied, and this one has forgotten them. Earlier ones that were"
-                                + " pending here count as delivered, so check those too")
-                + ". Restore both from one backup, or go on with `cluster effects --accept-gap`";
+                        ? ". The messages in between are lost"
+                        : ". The messages in between were applied, and the sender has no record of them. Earlier ones"
+                                + " that were pending here count as delivered, so check those too")
+                + ". Restore both from one backup, or continue with `cluster effects --accept-gap`";
     }
 
     /** Asks a recipient for the last message that it received from this group, and records whether there is a gap. */
@@ -156,14 +157,14 @@ public final class MessageGapTracker {
         if (!exists) {
             reply.failed(
                     ReplyCallbackFactory.refused(
-                            "group: the leader has found no gap in its messages to that group; the status of the effects names those with a gap"));
+                            "group: the leader has found no gap in its messages to that group; `cluster effects` lists the gaps"));
         } else if (gap != null && state.isRecording()) {
             proposals.propose(gap.ends, deadlineNanos, reply);
         } else if (state.positions().delivered().containsKey(group)) {
             proposals.propose(new EffectLogEntry.AcceptGap(group), deadlineNanos, reply);
         } else {
             reply.failed(ReplyCallbackFactory.refused("the sender knows of no message to \"" + group
-                    + "\". Accept this gap when one waits, or after `cluster require --level 8`"));
+                    + "\". Accept this gap when a message is pending, or after `cluster require --level 8`"));
         }
     }
 }

@@ -69,7 +69,7 @@ public record OutboxAdminClient(Sender sender, @Nullable OutboxAdminRequestHandl
                                         failure.kind(),
                                         failure.leader(),
                                         "the leader " + Phrase.OLDER_HOST.words()
-                                                + ", which lacks this request about effects: upgrade it")
+                                                + ", which does not support this request about effects: upgrade it")
                                 : failure));
     }
 

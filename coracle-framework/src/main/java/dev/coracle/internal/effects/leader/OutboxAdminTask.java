@@ -77,7 +77,7 @@ public record OutboxAdminTask(
         Action action = Stream.of(Action.values())
                 .filter(known -> known.name().equals(text))
                 .findFirst()
-                .orElseThrow(() -> new MalformedException("action", "it is not known here, update this node"));
+                .orElseThrow(() -> new MalformedException("action", "unsupported by this version; update this node"));
         return new OutboxAdminTask(action, in.text("name"), PendingEffect.readId(in), admin);
     }
 

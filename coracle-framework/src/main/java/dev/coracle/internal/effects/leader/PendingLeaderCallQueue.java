@@ -36,7 +36,7 @@ final class PendingLeaderCallQueue<R extends @Nullable Object> {
     private static final int HANG_TIMEOUTS = 2;
 
     private static final Failure LATE =
-            ReplyCallbackFactory.failure(Failure.Kind.OVERLOADED, "the leader has not begun the call in time");
+            ReplyCallbackFactory.failure(Failure.Kind.OVERLOADED, "the leader did not start the call in time");
 
     record Waiting<R extends @Nullable Object>(StateMachineCallTask<R> task, long deadlineNanos, Reply<R> reply) {
         long bytes() {
@@ -57,7 +57,8 @@ final class PendingLeaderCallQueue<R extends @Nullable Object> {
     private long runningSinceNanos;
     private long waitingBytes;
     private boolean expiryIsDue;
-    private Failure notLeading = ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, "the member does not lead yet");
+    private Failure notLeading =
+            ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, "the member is not the leader yet");
 
     /** The term in which this member is the leader, or 0 if it is not. Written under the lock. */
     private volatile long term;
@@ -84,7 +85,7 @@ final class PendingLeaderCallQueue<R extends @Nullable Object> {
         if (waitingBytes + call.bytes() > maxBytes) {
             return ReplyCallbackFactory.failure(
                     Failure.Kind.OVERLOADED,
-                    "calls of " + waitingBytes + " bytes wait at the leader, maxPendingBytes is " + maxBytes);
+                    "calls of " + waitingBytes + " bytes are queued on the leader, maxPendingBytes is " + maxBytes);
         }
         waiting.add(call);
         waitingBytes += call.bytes();
@@ -162,7 +163,7 @@ final class PendingLeaderCallQueue<R extends @Nullable Object> {
             Waiting<R> slow = running;
             if (slow != null) {
                 Failure hung = ReplyCallbackFactory.refused(
-                        "the call has hung the state machine of its leader, so it is not repeated at another member. Make it quick");
+                        "the call has hung the state machine of its leader, so it is not repeated at another member. Make it faster");
                 worker.schedule(
                         () -> refuse(slow, hung),
                         Math.max(0, runningSinceNanos + HANG_TIMEOUTS * timing.electionNanos() - timing.nanoTime()));

@@ -44,7 +44,7 @@ public final class ProposalThrottle {
 
     private static final Failure LATE = ReplyCallbackFactory.failure(
             Failure.Kind.OVERLOADED,
-            "the leader has not applied the earlier commands in time, and limits how many may have effects at once");
+            "the leader has not applied the earlier commands in time, and limits how many may have effects concurrently");
 
     /**
      * The failure for a request whose proposal threw an error. It is preallocated, because the heap may be full when it

@@ -118,8 +118,8 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
     private void requireFittingMachine() {
         if (active == null && state.origin.active()) {
             throw new MismatchException(
-                    "state machine: it is no ActiveStateMachine, but the commands of its cluster have effects."
-                            + " Start the version of the application that has them");
+                    "state machine: it is not an ActiveStateMachine, but the commands of its cluster have"
+                            + " effects. Start the version of the application that has them");
         }
         if (hasHistory && activeFromStart && !state.origin.active()) {
             throw new MismatchException(
@@ -199,7 +199,7 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
             } else if (entry instanceof EffectLogEntry.ExpireKeys expire) {
                 keys.expire(millisOf(info), expire.limit());
             } else if (!origin.hasBegun()) {
-                LOG.debug("entry {} has no effect, since effects have not begun", index);
+                LOG.debug("entry {} has no effect, since effects are not enabled", index);
             } else if (entry instanceof EffectLogEntry.Acknowledge acknowledge) {
                 state.marks.raise(acknowledge.mark(), index);
                 acknowledge.ids().forEach(state.outboxes::acknowledge);

@@ -385,7 +385,7 @@ public sealed interface EffectLogEntry {
         for (int left = in.count("ids", 1); left > 0; left--) {
             OutboxQueueId.Kind kind = OutboxQueueId.Kind.of(in.int8("kind"));
             if (kind == null) {
-                throw new MalformedException("kind", "it is not known here, update this node");
+                throw new MalformedException("kind", "unsupported by this version; update this node");
             }
             ids.put(new OutboxQueueId(kind, in.text("name")), PendingEffect.readId(in));
         }

@@ -197,7 +197,8 @@ public final class GroupCreator {
                     }
                 },
                 failure -> request.reply.failed(ReplyCallbackFactory.failure(
-                        Failure.Kind.UNKNOWN, "the group was recorded, but takes no commands: " + failure.text())));
+                        Failure.Kind.UNKNOWN,
+                        "the group was recorded, but does not accept commands yet: " + failure.text())));
         new RetryingRequest<>(route, new AwaitLeaderTask(), request.deadlineNanos, reply).begin();
     }
 

@@ -147,11 +147,11 @@ public final class GroupDeleter {
             Set<Long> declarers = answers.declarers(name).keySet();
             if (!declarers.isEmpty()) {
                 throw new IllegalArgumentException("\"" + name + "\" is declared by the hosts " + declarers
-                        + ". Take it out of their builders and restart them, and then delete it");
+                        + ". Remove it from their configuration and restart them, and then delete it");
             }
             if (!first.created() && !silent.isEmpty()) {
                 throw new IllegalArgumentException("\"" + name + "\" was declared, and the hosts " + silent
-                        + " do not tell whether they still declare it. Start, upgrade or remove them");
+                        + " have not reported whether they still declare it. Start, upgrade or remove them");
             }
             id = first.id();
             drain.compareWith(state);
@@ -170,7 +170,7 @@ public final class GroupDeleter {
                 failInDoubt(
                         Failure.Kind.TIMED_OUT,
                         "the deletion is recorded, but the hosts " + awaited
-                                + " have not stopped their replicas yet; a state machine may hang. Repeat the request");
+                                + " have not stopped their replicas yet; a state machine may hang. Retry the request");
             } else {
                 updater.schedule(
                         () -> awaitStops(

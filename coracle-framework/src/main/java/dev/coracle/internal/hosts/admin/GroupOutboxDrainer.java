@@ -91,10 +91,10 @@ final class GroupOutboxDrainer {
                 pauseNanos,
                 () -> poll(OutboxAdminTask.Action.CLOSE, nowNanos + waitNanos, pauseNanos, () -> {
                     if (areLeaving()) {
-                        reply.failed(
-                                ReplyCallbackFactory.failure(
-                                        Failure.Kind.TIMED_OUT,
-                                        "the group refuses commands, but is not deleted yet, since its events or messages are still leaving. Repeat the request"));
+                        reply.failed(ReplyCallbackFactory.failure(
+                                Failure.Kind.TIMED_OUT,
+                                "the group refuses commands, but is not deleted yet, since its events or messages are still"
+                                        + " being delivered. Retry the request"));
                     } else {
                         findReturns(search -> {
                             String loss = search.describeLoss();

@@ -172,11 +172,10 @@ public final class GroupRecoverer {
                                     told -> told.last().term())
                             .thenComparingLong(told -> told.last().index())))
                     .map(Map.Entry::getKey)
-                    .orElseThrow(
-                            () -> new IllegalArgumentException(
-                                    "no sound replica of \"" + group + "\" answers; they were on the hosts "
-                                            + metadata.hosts()
-                                            + ". Start those, or restore the group from a backup. Without either, `cluster recover-group --empty` makes it anew"));
+                    .orElseThrow(() -> new IllegalArgumentException(
+                            "no intact replica of \"" + group + "\" answers; they were on the hosts " + metadata.hosts()
+                                    + ". Start those, or restore the group from a backup. Without either, `cluster recover-group"
+                                    + " --empty` recreates it without data"));
         }
 
         /**
@@ -193,12 +192,14 @@ public final class GroupRecoverer {
                     .map(ReplicaMetadata::host)
                     .toList();
             if (alive.size() > voters.size() / 2 && !(silent.isEmpty() && allLackMajority(metadata, lost))) {
-                throw new IllegalArgumentException("the replicas of \"" + group + "\" on the hosts " + alive
-                        + " may still be a majority. "
-                        + (silent.isEmpty()
-                                ? "Restart those that have stopped; `cluster groups " + group + "` says why they have"
-                                : "The hosts " + silent
-                                        + " might only be cut off: start them, or remove them as lost"));
+                throw new IllegalArgumentException(
+                        "the replicas of \"" + group + "\" on the hosts " + alive
+                                + " may still be a majority. "
+                                + (silent.isEmpty()
+                                        ? "Restart those that have stopped; `cluster groups " + group
+                                                + "` shows the cause"
+                                        : "The hosts " + silent
+                                                + " might only be unreachable: start them, or run `cluster remove ID --lost` for each"));
             }
         }
 

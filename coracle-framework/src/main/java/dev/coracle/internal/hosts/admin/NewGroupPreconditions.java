@@ -51,7 +51,8 @@ final class NewGroupPreconditions {
     }
 
     static String notFree(String name, GroupCatalogueState state) {
-        return "a deleted group of the name \"" + name + "\" may still run on the hosts "
-                + state.deletions().awaited(name) + "; start them, remove them as lost, or use another name";
+        return "a deleted group named \"" + name + "\" may still run on the hosts "
+                + state.deletions().awaited(name)
+                + "; start them, run `cluster remove ID --lost` for each, or use another name";
     }
 }

@@ -85,7 +85,7 @@ final class RejectedMessageFinder {
         pending.forEach(
                 (group, count) -> parts.add(group + " had refused messages and not returned them yet: " + count));
         if (!silent.isEmpty()) {
-            parts.add(silent + " did not tell whether they had refused messages");
+            parts.add(silent + " did not report whether they had refused messages");
         }
         return MessagePayload.shortened(String.join("; ", parts));
     }

@@ -72,7 +72,7 @@ public final class ReplicaRepair {
 
     private static @Nullable String refusal(ReplicaLifecycleManager lifecycle, GroupMetadata group) {
         if (lifecycle.status().whyStopped() == null && !lifecycle.status().withholdsEffects()) {
-            return "has not stopped. To replace one that runs, move it, or close it first";
+            return "has not stopped. To replace a running replica, move it, or close it first";
         } else if (lifecycle.lacksType()) {
             return "lacks its type, which a fresh copy would lack too. Register the type";
         } else if (group.replicas().size() == 1) {

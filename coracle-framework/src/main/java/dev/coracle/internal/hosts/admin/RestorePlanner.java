@@ -74,7 +74,7 @@ public final class RestorePlanner {
                 .toList();
         if (!replaced.isEmpty() && !request.replaces()) {
             throw new IllegalArgumentException("\"" + replaced.get(0).name()
-                    + "\" exists. Restore it under another name, or replace it, which loses its present state");
+                    + "\" exists. Restore it under another name, or replace it, which loses its current state");
         }
         NewGroupPreconditions.requireRoom(state, groups.size() - replaced.size());
         PlacementPlanner planner = new PlacementPlanner(state.without(replaced), answers);
@@ -137,7 +137,7 @@ public final class RestorePlanner {
                 group.hosts().stream().filter(answers.silent()::contains).toList();
         if (silent.size() > Math.max(0, group.staying().size() - 1) / 2) {
             throw new IllegalArgumentException("\"" + group.name() + "\" may still run on the hosts " + silent
-                    + ", which do not answer; start them, or remove them as lost");
+                    + ", which do not answer; start them, or run `cluster remove ID --lost` for each");
         }
     }
 
@@ -155,7 +155,7 @@ public final class RestorePlanner {
                         GroupMetadata group = state.group(restorePlan.group());
                         if (!restorePlan.fits(group) || !state.hosts().contains(restorePlan.host())) {
                             throw new IllegalArgumentException("\"" + restorePlan.group()
-                                    + "\" or its host has changed during the restore; repeat it");
+                                    + "\" or its host has changed during the restore; try again");
                         }
                         Optional.ofNullable(group).ifPresent(old -> requireReachable(old, answers));
                     }

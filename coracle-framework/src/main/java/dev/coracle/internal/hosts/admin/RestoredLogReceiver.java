@@ -111,8 +111,8 @@ public final class RestoredLogReceiver {
                 if (step == RestoreStep.ABORT) {
                     keys.forEach(this::end);
                 } else if (!stages.keySet().containsAll(keys)) {
-                    reply.failed(ReplyCallbackFactory.refused(
-                            MemberIds.nameOf(host) + " has restarted or waited too long, and dropped its part"));
+                    reply.failed(ReplyCallbackFactory.refused(MemberIds.nameOf(host)
+                            + " has restarted or waited too long, and dropped the data that it had received"));
                     return;
                 }
                 keys.stream()
@@ -134,7 +134,7 @@ public final class RestoredLogReceiver {
             Stage stage = piece.number == 0 && used.add(piece.key) ? open(piece.key) : stages.get(piece.key);
             if (stage == null || stage.pieces != piece.number) {
                 piece.reply.failed(ReplyCallbackFactory.refused(
-                        MemberIds.nameOf(host) + " has restarted, or has not got an earlier piece"));
+                        MemberIds.nameOf(host) + " has restarted, or has missed an earlier chunk"));
             } else if (stage.log.hasSpace()
                     && stage.log.makeRoom(0, 2L * piece.data.length + HostWideReplicaStorage.SLACK_BYTES)) {
                 write(stage, piece);

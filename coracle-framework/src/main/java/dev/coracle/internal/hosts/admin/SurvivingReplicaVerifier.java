@@ -29,8 +29,7 @@ public final class SurvivingReplicaVerifier {
      * The error message for a recovery that is requested while a replica has entries that are not yet on disk. The
      * recovery is refused because it would report those entries as lost although they survive.
      */
-    private static final String STILL_WRITING =
-            "has entries that its disk has not written yet. Repeat the request in a while";
+    private static final String STILL_WRITING = "has entries that its disk has not written yet. Retry later";
 
     /**
      * Identifies the replica contents that a verification applies to. {@code key} identifies the replica in the host's
@@ -84,7 +83,7 @@ public final class SurvivingReplicaVerifier {
             if (answer.complete(damage.map(
                                     text -> facts.withDoubt(
                                             "is damaged too: " + text
-                                                    + ". Nothing was changed. Mend the files of a replica, or restart this one, so that it counts as lost"))
+                                                    + ". Nothing was changed. Repair the files of a replica, or restart this one, so that it counts as lost"))
                             .orElse(isWriting ? facts.withDoubt(STILL_WRITING) : facts))
                     && damage.isPresent()) {
                 // Do not cache a result that reports damage, since the operator may now repair the files.
@@ -92,9 +91,7 @@ public final class SurvivingReplicaVerifier {
             }
         });
         updater.schedule(
-                () -> answer.complete(facts.withDoubt(
-                        "is still being read, to be sure that it is sound. Repeat the request in a while")),
-                waitNanos);
+                () -> answer.complete(facts.withDoubt("is still being checked for damage. Retry later")), waitNanos);
         return answer;
     }
 

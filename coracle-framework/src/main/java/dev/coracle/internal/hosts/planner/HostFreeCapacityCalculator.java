@@ -65,10 +65,10 @@ public final class HostFreeCapacityCalculator {
         GroupSize needed = needed(group, host);
         boolean ofDisk = !fitsDisk(group, host);
         long reservedBytes = (ofDisk ? reservedDiskBytes : reservedHeapBytes).getOrDefault(host, 0L);
-        return MemberIds.nameOf(host) + " has no room for "
+        return MemberIds.nameOf(host) + " has no capacity for "
                 + (ofDisk
                         ? text(needed.bytes()) + " on its disk: " + text(room.freeDiskBytes()) + " are free, and "
-                                + text(MIN_DISK_BYTES) + " must stay so"
+                                + text(MIN_DISK_BYTES) + " must remain free"
                         : text(needed.heapBytes()) + " in its heap: its replicas take " + text(replicaHeapBytes(host))
                                 + " of " + text(room.heapBytes()) + ", and the limit is " + MAX_HEAP_PERCENT + " %")
                 + (reservedBytes == 0 ? "" : ", while other replicas bring " + text(reservedBytes));

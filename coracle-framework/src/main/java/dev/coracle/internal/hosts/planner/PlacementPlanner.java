@@ -82,11 +82,12 @@ public final class PlacementPlanner {
 
     private @Nullable String refusal(long host, String type) {
         if (!state.hosts().contains(host)) {
-            return MemberIds.nameOf(host) + " is none of the hosts that vote, which are " + state.hosts();
+            return MemberIds.nameOf(host) + " is not one of the voting hosts, which are " + state.hosts();
         }
         String refusal = hostInfo.refusal(host, type);
         if (refusal == null && loads.isFull(host)) {
-            return MemberIds.nameOf(host) + " has no room: it runs " + GroupCatalogueState.MAX_REPLICAS + " replicas";
+            return MemberIds.nameOf(host) + " has no capacity: it runs " + GroupCatalogueState.MAX_REPLICAS
+                    + " replicas";
         }
         return refusal;
     }
@@ -137,7 +138,7 @@ public final class PlacementPlanner {
                 .map(refusal)
                 .filter(Objects::nonNull)
                 .collect(Collectors.joining("; "));
-        return all.isEmpty() ? "there is no further host that votes; add one" : all;
+        return all.isEmpty() ? "no other voting host is available; add one" : all;
     }
 
     /**
@@ -220,7 +221,7 @@ public final class PlacementPlanner {
         if (assignment == null) {
             refusal = "it runs on every host; give its type a number of replicas";
         } else if (group.target() != 0 || !group.hosts(true).isEmpty()) {
-            refusal = "it is being moved already; wait until that has ended, or cancel it";
+            refusal = "it is being moved already; wait until the move completes, or cancel it";
         } else if (!hosts.contains(from) || hosts.contains(to)) {
             refusal = "its replicas are on the hosts " + hosts
                     + "; name one of those as the source, and another as the target";
@@ -271,9 +272,10 @@ public final class PlacementPlanner {
                     boolean lacksRoom = state.hosts().stream()
                             .anyMatch(host -> !hosts.contains(host) && mayKeep(host, group) && hostInfo.answers(host));
                     if (!Collections.disjoint(group.hosts(false), drained) && lacksRoom) {
-                        throw new IllegalArgumentException("\"" + group.name() + "\" fits on no other host: "
-                                + refusals(hosts, host -> refusalOf(group, host))
-                                + ". Add a host or make room first. If the host's files are gone, remove it as lost");
+                        throw new IllegalArgumentException(
+                                "\"" + group.name() + "\" fits on no other host: "
+                                        + refusals(hosts, host -> refusalOf(group, host))
+                                        + ". Add a host or free up capacity first. If the host's files are gone, run `cluster remove ID --lost`");
                     }
                     break;
                 }

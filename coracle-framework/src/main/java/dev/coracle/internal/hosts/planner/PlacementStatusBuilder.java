@@ -84,7 +84,8 @@ public record PlacementStatusBuilder(GroupCatalogueState state, HostZonesAndCapa
         }
         return earlier.stream()
                 .reduce((first, second) -> second)
-                .map(last -> "an earlier move to " + MemberIds.nameOf(last.host()) + " was undone: " + last.reason())
+                .map(last ->
+                        "an earlier move to " + MemberIds.nameOf(last.host()) + " was rolled back: " + last.reason())
                 .orElse("");
     }
 
@@ -99,7 +100,7 @@ public record PlacementStatusBuilder(GroupCatalogueState state, HostZonesAndCapa
                 .filter(move -> waitsForPause(state.require(move.group())))
                 .count();
         if (waiting > 0) {
-            obstacles.add("moves are paused, and " + waiting + " groups wait for that to end");
+            obstacles.add("moves are paused, and " + waiting + " groups are waiting; run `cluster resume-moves`");
         }
         for (GroupMetadata group : state.groups().values()) {
             String trouble = survey.troubleOfMove(group);
@@ -109,8 +110,10 @@ public record PlacementStatusBuilder(GroupCatalogueState state, HostZonesAndCapa
                                 ? ". Start them"
                                 : ", and were removed. Only a backup has its state"));
             } else if (trouble != null) {
-                obstacles.add("the move of \"" + group.name() + "\" is undone "
-                        + (waitsForPause(group) ? "after the pause unless this ends: " : "unless this ends soon: ")
+                obstacles.add("the move of \"" + group.name() + "\" will be rolled back "
+                        + (waitsForPause(group)
+                                ? "after the pause unless this is resolved: "
+                                : "unless this is resolved soon: ")
                         + trouble);
             }
         }

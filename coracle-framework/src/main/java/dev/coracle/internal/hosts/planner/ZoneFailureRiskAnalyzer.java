@@ -60,7 +60,7 @@ record ZoneFailureRiskAnalyzer(GroupCatalogueState state, HostZonesAndCapacities
         }
         if (zones.stream().map(zone -> zone.toLowerCase(Locale.ROOT)).distinct().count() < zones.size()) {
             warnings.add("some of the zones " + zones
-                    + " differ only in case, and count as different ones. Spell them alike");
+                    + " differ only in case, and count as different ones. Use the same spelling");
         }
         if (survey.zones().keySet().containsAll(survey.members())) {
             survey.profiles().values().stream()
@@ -84,7 +84,7 @@ record ZoneFailureRiskAnalyzer(GroupCatalogueState state, HostZonesAndCapacities
             effects.add("leave the hosts without the majority that moves and joins need");
         }
         return "the loss of zone " + zone + " would " + String.join(", and ", effects)
-                + ". Give three zones equally many hosts with room";
+                + ". Spread hosts with free capacity evenly over three zones";
     }
 
     private List<String> neededByHosts() {

@@ -45,7 +45,7 @@ public final class HostHealth implements HostedGroupsStatus {
     private static final int CONFIRMATION_TIMEOUTS = 5;
 
     private static final String SERVES_ALONE = Phrase.GROUPS_SERVE_ALONE.words()
-            + ". No host can join, and no group can be created, deleted or moved, until a majority of the hosts runs";
+            + ". No host can join, and no group can be created, deleted or moved, until a majority of the hosts is running";
 
     private static final ReplicaReportCollector.Answers NO_ANSWERS = new ReplicaReportCollector.Answers(Map.of());
 

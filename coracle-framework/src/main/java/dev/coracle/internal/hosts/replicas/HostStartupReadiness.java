@@ -109,7 +109,8 @@ final class HostStartupReadiness {
                 + (late.size() > 1 ? ", nor have " + (late.size() - 1) + " more" : "") + ": "
                 + (late.get(0).isCaughtUp(host)
                         ? "a former host still votes in its group"
-                        : late.get(0).delay() + (needsSurvey ? ". If this lasts on a new release, roll it back" : ""));
+                        : late.get(0).delay()
+                                + (needsSurvey ? ". If this persists on a new release, roll it back" : ""));
     }
 
     /**

@@ -120,7 +120,7 @@ public final class HostWideReplicaStorage {
             agreementsOf(replica.key()).beforeRecovery(found.lastIndex());
             List<Entry> entries = RestoredGroupLogWriter.ofRecovery(replica.memberId(), seed.term(), log);
             if (!log.makeRoom(0, entries.stream().mapToLong(Entry::encodedSize).sum() + SLACK_BYTES)) {
-                throw new StorageException("the log has no room for the recovery at present") {
+                throw new StorageException("the log currently has no space for the recovery") {
                     private static final long serialVersionUID = 1L;
 
                     @Override

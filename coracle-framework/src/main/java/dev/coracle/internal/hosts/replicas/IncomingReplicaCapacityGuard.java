@@ -115,7 +115,7 @@ final class IncomingReplicaCapacityGuard implements ReplicaSizeTracker.Listener 
 
     /** Stops the replica, and returns an exception to throw in order to interrupt its state machine. */
     private RuntimeException giveUp(String reason) {
-        String text = "the new replica was given up, since " + reason;
+        String text = "the new replica was abandoned, because " + reason;
         lifecycle.stop(new StopReason(StopReason.Kind.FAILED, text, new NoRoomException(text)));
         return new IllegalStateException(text);
     }

@@ -143,7 +143,8 @@ public final class LocalReplicaRegistry {
             for (ReplicaLifecycleManager lifecycle : own.values()) {
                 if (state.deletions().declared().contains(GroupNames.setOf(lifecycle.name()))) {
                     lifecycle.refuseIfMissing(
-                            "the group was deleted, and no declaration brings it back. Take it out of the builder, or create or restore it. After `cluster restore --without-groups`, go on with `cluster restore-groups`");
+                            "the group was deleted, and declaring it does not recreate it. Remove the declaration, or"
+                                    + " create or restore it. After `cluster restore --without-groups`, continue with `cluster restore-groups`");
                 }
                 Optional.ofNullable(lifecycle.running())
                         .ifPresent(engine -> engine.effects().onDeletion());

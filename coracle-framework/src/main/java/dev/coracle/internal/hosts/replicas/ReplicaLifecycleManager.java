@@ -157,7 +157,7 @@ public final class ReplicaLifecycleManager {
         return current.isMoving(host) && files.loadingMark(wanted.key()).exists()
                 ? new ReplicaLifecycleState.GivenUp(
                         wanted,
-                        "the new replica was given up, since its host has ended before it was loaded, possibly for lack of heap")
+                        "the new replica was abandoned, because its host exited before it was loaded, possibly for lack of heap")
                 : new ReplicaLifecycleState.Starting(wanted);
     }
 
@@ -210,7 +210,7 @@ public final class ReplicaLifecycleManager {
         }
         if (current.seedOf(wanted) != null && files.extent(wanted.key()).lastIndex() == 0) {
             refuse(
-                    "the log from which the group was restored is gone, since this host has stopped meanwhile. Repeat the restore",
+                    "the log from which the group was restored is gone, since this host has stopped meanwhile. Retry the restore",
                     null);
             return;
         }
@@ -294,7 +294,7 @@ public final class ReplicaLifecycleManager {
     /** Records and logs why the replica cannot start. */
     private void refuse(String reason, @Nullable Throwable cause) {
         state = state.withProblem(reason);
-        new MemberLogger(name).error("its replica does not start: {}", reason, cause);
+        new MemberLogger(name).error("its replica failed to start: {}", reason, cause);
     }
 
     /**

@@ -72,7 +72,7 @@ public final class ReplicaLifecycleReport {
         // to replace only this replica. Omit the hint if the cause is a missing Java class, because a new replica would
         // fail in the same way.
         return mayBeDamaged() && !lacksCode(reason.cause())
-                ? text + ". On a host, `cluster repair " + name + " --on " + host + "` replaces this replica alone"
+                ? text + ". On a host, `cluster repair " + name + " --on " + host + "` replaces only this replica"
                 : text;
     }
 

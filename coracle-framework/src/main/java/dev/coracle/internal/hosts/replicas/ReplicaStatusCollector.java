@@ -29,7 +29,7 @@ public final class ReplicaStatusCollector {
     private static final int UNKNOWN = Vitals.UNKNOWN.toleratedFailures();
 
     /** The prefix of the warning about a replica whose event loop is stuck or whose queue is full. */
-    private static final String NO_ANSWER = "it does not tell its status: ";
+    private static final String NO_ANSWER = "it does not report its status: ";
 
     private final RetryAndDeadlineScheduler timer;
     private final Clock clock;

@@ -24,7 +24,7 @@ record ReplicaStatusSummary(long host, List<ReplicaStatusSample> samples, int el
         sumUp(
                 ReplicaStatusSample::hasStopped,
                 (first, more) -> "has stopped" + (more > 0 ? ", as have " + more + " more" : "")
-                        + "; the status of the groups says why",
+                        + "; `cluster groups` shows the cause",
                 warnings);
         sumUp(
                 ReplicaStatusSample::isLeaderless,
@@ -50,8 +50,8 @@ record ReplicaStatusSummary(long host, List<ReplicaStatusSample> samples, int el
                             + WarningClassifier.ofReplica(text)));
         }
         if (warning.size() > MAX_LISTED) {
-            warnings.add(warning.size() - MAX_LISTED + Phrase.MORE_REPLICAS_WARN.words()
-                    + "; the status of the groups has them");
+            warnings.add(
+                    warning.size() - MAX_LISTED + Phrase.MORE_REPLICAS_WARN.words() + "; `cluster groups` lists them");
         }
         return warnings;
     }

@@ -104,7 +104,7 @@ public final class GroupCatalogueUpdater {
                 () -> once.failed(ReplyCallbackFactory.failure(
                         Failure.Kind.TIMED_OUT,
                         (root.hasStopped() ? "the host has stopped" : "the hosts have not finished in time")
-                                + "; repeat the request")),
+                                + "; retry the request")),
                 Math.max(0, deadlineNanos - timing.nanoTime()));
         return once;
     }
@@ -123,7 +123,7 @@ public final class GroupCatalogueUpdater {
             retry(deadlineNanos, reply, root.notRunning());
         } else {
             Failure alone = ReplyCallbackFactory.failure(
-                    Failure.Kind.NO_LEADER, MemberIds.nameOf(root.id()) + " reaches no majority of the hosts");
+                    Failure.Kind.NO_LEADER, MemberIds.nameOf(root.id()) + " cannot reach a majority of the hosts");
             node.read(
                     deadlineNanos,
                     ReplyCallbackFactory.of(
@@ -170,7 +170,7 @@ public final class GroupCatalogueUpdater {
         long leftNanos = deadlineNanos - timing.nanoTime();
         if (leftNanos <= 0) {
             reply.failed(ReplyCallbackFactory.failure(
-                    Failure.Kind.TIMED_OUT, "the hosts have not agreed in time; repeat the request"));
+                    Failure.Kind.TIMED_OUT, "the hosts have not agreed in time; retry the request"));
             return;
         }
         catchUp(
@@ -200,7 +200,7 @@ public final class GroupCatalogueUpdater {
         Reply<GroupCatalogueState> inDoubt = ReplyCallbackFactory.of(
                 reply::done,
                 failure -> reply.failed(ReplyCallbackFactory.failure(
-                        Failure.Kind.UNKNOWN, failure.text() + ". An earlier try may have succeeded")));
+                        Failure.Kind.UNKNOWN, failure.text() + ". An earlier attempt may have succeeded")));
         commands.proposeOwn(
                 command,
                 ReplyCallbackFactory.of(

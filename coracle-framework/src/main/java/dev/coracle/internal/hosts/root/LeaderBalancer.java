@@ -59,8 +59,7 @@ public final class LeaderBalancer {
                 .filter(group -> group.row().assignment() == null || group.leads())
                 .toList();
         if (own.isEmpty() && others.isEmpty() && !catalogue.state().groups().isEmpty()) {
-            reply.failed(
-                    ReplyCallbackFactory.refused(MemberIds.nameOf(host) + " runs no replica; ask a host that votes"));
+            reply.failed(ReplyCallbackFactory.refused(MemberIds.nameOf(host) + " runs no replica; ask a voting host"));
             return;
         }
         LeaderRebalanceResultCollector balancing =

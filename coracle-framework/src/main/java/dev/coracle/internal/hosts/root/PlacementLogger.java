@@ -29,14 +29,14 @@ final class PlacementLogger {
         long target = step.layout().assignment().target();
         if (target == 0 && group.target() != 0) {
             LOG.warn(
-                    "group \"{}\": its move to {} is undone: {}",
+                    "group \"{}\": its move to {} was rolled back: {}",
                     group.name(),
                     MemberIds.nameOf(group.target()),
                     reason);
         } else if (target != group.target()) {
             long bytes = answers.sizeOf(group).bytes();
             LOG.info(
-                    "group \"{}\": a move{} to {} begins, from the hosts {} to {}: {}",
+                    "group \"{}\": a move{} to {} has started, from the hosts {} to {}: {}",
                     group.name(),
                     bytes == 0 ? "" : " of " + HostFreeCapacityCalculator.text(bytes),
                     MemberIds.nameOf(target),
@@ -80,7 +80,7 @@ final class PlacementLogger {
             }
         } else if (old.target() != group.target() && group.hosts(false).contains(old.target())) {
             LOG.info(
-                    "group \"{}\": its move to {} has ended after {} ms; its hosts are {}",
+                    "group \"{}\": its move to {} completed after {} ms; its hosts are {}",
                     group.name(),
                     MemberIds.nameOf(old.target()),
                     ageOfMove.toMillis(),

@@ -45,7 +45,7 @@ public final class ReplacementHostReadinessGate {
     /** The time since which each stuck group has had no working leader, by group ID. */
     private Map<Long, Long> stuckNanos = Map.of();
 
-    private volatile String reason = "it has not yet asked whether groups have lost replicas";
+    private volatile String reason = "it has not yet checked whether groups have lost replicas";
 
     /**
      * Creates the readiness check of a host.

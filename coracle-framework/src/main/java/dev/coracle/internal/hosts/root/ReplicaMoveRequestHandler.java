@@ -88,7 +88,7 @@ public final class ReplicaMoveRequestHandler {
                     for (long id : drained) {
                         if (updater.state().paused() && answers.answers(id)) {
                             throw new IllegalArgumentException("moves are paused, so " + MemberIds.nameOf(id)
-                                    + " cannot give up its replicas; resume them first");
+                                    + " cannot be drained; run `cluster resume-moves` first");
                         }
                     }
                     planner.requireRoomFor(drained);

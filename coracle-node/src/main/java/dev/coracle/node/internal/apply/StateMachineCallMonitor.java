@@ -15,7 +15,7 @@ public final class StateMachineCallMonitor {
         BEGIN("opening the empty state at entry "),
         APPLY("applying entry "),
         READ("running a query at entry "),
-        PIN("pinning a snapshot at entry "),
+        PIN("capturing a snapshot at entry "),
         RESTORE("restoring the snapshot at entry ");
 
         private final String text;

@@ -135,6 +135,6 @@ public final class CommitStallDetector {
      */
     @Nullable
     public String fault() {
-        return stuck && hasSuccessor ? "too few of the voters that it reaches store its entries" : null;
+        return stuck && hasSuccessor ? "too few reachable voters store its entries" : null;
     }
 }

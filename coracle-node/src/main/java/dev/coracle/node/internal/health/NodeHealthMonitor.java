@@ -81,7 +81,7 @@ public final class NodeHealthMonitor {
         if (applierHangs() && !hung) {
             LOGGER.warn("{}: {}{}", name, applierText(), activity.stack());
         } else if (hung && !applierHangs()) {
-            LOGGER.info("{}: its state machine continues", name);
+            LOGGER.info("{}: its state machine is responding again", name);
         }
     }
 
@@ -114,7 +114,7 @@ public final class NodeHealthMonitor {
     @Nullable
     String hangDescription() {
         if (writes.diskHangs()) {
-            return Phrase.DISK_HANGS.words() + "no write has ended for two election timeouts";
+            return Phrase.DISK_HANGS.words() + "no write has completed for two election timeouts";
         }
         return applierHangs() ? applierText() : null;
     }

@@ -129,7 +129,7 @@ public final class NodeReadinessCheck {
         if (!nodeState.isLeader() && ticks.now() - lastHeardTick > NodeHealthMonitor.HANG_TIMEOUTS * electionTicks) {
             // Report a long-silent leader as missing. A voter forgets such a leader when it starts an election, but a
             // learner never starts one.
-            return Phrase.NO_LEADER.words() + ": the last one has been silent for three election timeouts";
+            return Phrase.NO_LEADER.words() + ": the last one has not responded for three election timeouts";
         }
         if (restoring || nodeState.applied() < snapshotIndex) {
             return "it is restoring the snapshot at entry " + snapshotIndex;
@@ -139,7 +139,7 @@ public final class NodeReadinessCheck {
             return "";
         }
         if (target == NO_TARGET) {
-            return "it has not yet heard from the leader what is committed";
+            return "it has not yet received the leader's commit index";
         }
         return "it is " + (nodeState.leaderCommit() - nodeState.applied()) + " entries behind"
                 + (lacksEntries ? ", and awaits them or a snapshot" : "");

@@ -111,7 +111,7 @@ public final class LeaderHandover {
             openRequests.fail(
                     request,
                     RequestFailureFactory.of(
-                            Failure.Kind.TRANSFERRING, "leadership is being handed to another node already"));
+                            Failure.Kind.TRANSFERRING, "a leadership transfer is already in progress"));
             return;
         }
         core.transferLeader(request.target);
@@ -150,10 +150,10 @@ public final class LeaderHandover {
                     Failure.Kind.REFUSED_TRANSFER,
                     id,
                     "node " + Long.toUnsignedString(pending.target)
-                            + " is no voter, or did not take over within an election timeout: it may be down or behind, its disk full, or"
-                            + " its state machine stalled"));
+                            + " is not a voter, or did not take over within an election timeout: it may be down or behind,"
+                            + " its disk full, or its state machine stalled"));
         } else if (leaderNow != id && leaderNow != RawNode.NONE) {
-            pending.fail(new Failure(Failure.Kind.REFUSED_TRANSFER, leaderNow, "another node was faster"));
+            pending.fail(new Failure(Failure.Kind.REFUSED_TRANSFER, leaderNow, "another node became the leader first"));
         } else {
             return;
         }
@@ -201,7 +201,7 @@ public final class LeaderHandover {
             enterNextTerm();
         } else {
             LOGGER.warn(
-                    "{} hands leadership to node {}: no write to its disk has ended for two election timeouts",
+                    "{} transfers leadership to node {}: no write to its disk has completed for two election timeouts",
                     name,
                     Long.toUnsignedString(successor.id()));
             triedTransfer = true;

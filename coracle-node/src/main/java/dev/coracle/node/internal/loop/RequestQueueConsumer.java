@@ -89,7 +89,7 @@ final class RequestQueueConsumer {
             if (request.deadlineNanos - nowNanos <= 0) {
                 openRequests.fail(
                         request,
-                        RequestFailureFactory.of(Failure.Kind.OVERLOADED, "its deadline passed before its turn came"));
+                        RequestFailureFactory.of(Failure.Kind.OVERLOADED, "its deadline passed while it was queued"));
             } else if (request instanceof NodeRequest.Replicated<?> replicated) {
                 replicated.setArrivedNanos(nowNanos);
                 openRequests.waiting().addLast(replicated);

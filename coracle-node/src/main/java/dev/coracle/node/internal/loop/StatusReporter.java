@@ -66,8 +66,7 @@ final class StatusReporter {
     NodeStatus status(long nowNanos) {
         String readFailure = log.readFailure();
         List<String> warnings = Stream.of(
-                        health.fault(),
-                        readFailure == null ? null : "it cannot read its log at present: " + readFailure)
+                        health.fault(), readFailure == null ? null : "it currently cannot read its log: " + readFailure)
                 .filter(Objects::nonNull)
                 .toList();
         long usableBytes = store.usableBytes();
@@ -82,7 +81,7 @@ final class StatusReporter {
                 store.syncs(),
                 nodeState.leaderCommit(),
                 proposals.size(),
-                writes.hasRoom() ? readiness.unreadyReason(schedule.newest().index()) : "its disk does not keep up",
+                writes.hasRoom() ? readiness.unreadyReason(schedule.newest().index()) : "its disk is too slow",
                 warnings,
                 new Vitals(
                         peers.silentPeers(),

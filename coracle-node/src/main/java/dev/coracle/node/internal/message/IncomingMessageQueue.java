@@ -318,7 +318,7 @@ public final class IncomingMessageQueue implements Transport.Inbound {
         // The Raft core does not check the term of a message with term 0. So allow term 0 only for proposals and
         // ReadIndex requests, which followers forward without a term.
         if (message.term() == 0 && !(message instanceof Message.Propose) && !(message instanceof Message.ReadIndex)) {
-            return "term: 0 is no server's";
+            return "term: 0 is not a valid term";
         }
         if (message instanceof Message.Propose propose && propose.entries().isEmpty()) {
             return "it proposes nothing";

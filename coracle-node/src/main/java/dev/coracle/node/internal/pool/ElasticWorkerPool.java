@@ -75,7 +75,7 @@ public final class ElasticWorkerPool extends WorkerScheduler {
 
     // The error handler. It is allocated in advance, because it may be needed when the heap is full.
     @SuppressWarnings("UnnecessaryLambda")
-    private final Consumer<Throwable> warn = cause -> LOGGER.warn("a pool of threads failed, and tries again", cause);
+    private final Consumer<Throwable> warn = cause -> LOGGER.warn("a thread pool failed, and will retry", cause);
 
     /**
      * All worker threads, including one that is being started. This field and those below are guarded by the pool's

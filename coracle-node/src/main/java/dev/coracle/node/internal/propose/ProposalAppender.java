@@ -96,7 +96,7 @@ public final class ProposalAppender {
         if (!store.hasSpace() && !proposal.entry.isEmpty() && !settings.usesReserve.test(proposal.entry)) {
             openRequests.fail(
                     proposal,
-                    RequestFailureFactory.of(Failure.Kind.NO_SPACE, "the disk has no room for more proposals"));
+                    RequestFailureFactory.of(Failure.Kind.NO_SPACE, "the disk has no space for more proposals"));
             return;
         }
         if (!proposal.entry.isEmpty() && !uncommitted.tryTake(proposal.sizeBytes)) {
@@ -172,7 +172,7 @@ public final class ProposalAppender {
                 openRequests.fail(
                         request,
                         RequestFailureFactory.of(
-                                Failure.Kind.TRANSFERRING, "leadership is being handed to another node"));
+                                Failure.Kind.TRANSFERRING, "leadership is being transferred to another node"));
             case DROPPED_BACKLOG ->
                 openRequests.fail(
                         request,

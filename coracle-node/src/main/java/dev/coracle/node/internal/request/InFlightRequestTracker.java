@@ -89,7 +89,7 @@ public final class InFlightRequestTracker {
                         Failure.Kind.NOT_LEADER,
                         other,
                         other == RawNode.NONE
-                                ? "this node leads no more"
+                                ? "this node is no longer the leader"
                                 : "node " + Long.toUnsignedString(other) + " leads"));
     }
 
@@ -149,12 +149,12 @@ public final class InFlightRequestTracker {
                     : new Failure(
                             Failure.Kind.UNKNOWN,
                             nodeState.leader(),
-                            "leadership was lost, the entry's fate is not known");
+                            "leadership was lost, so the entry's outcome is unknown");
         } else if (request.needsLeader() && !nodeState.knowsLeader()) {
             failure = RequestFailureFactory.of(Failure.Kind.NO_LEADER, "no leader was known before the deadline");
         } else {
             failure = new Failure(
-                    Failure.Kind.OVERLOADED, nodeState.leader(), "the deadline passed before there was an answer");
+                    Failure.Kind.OVERLOADED, nodeState.leader(), "the deadline passed before a response arrived");
         }
         fail(request, failure);
     }

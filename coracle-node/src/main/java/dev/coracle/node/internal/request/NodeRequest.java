@@ -65,7 +65,7 @@ public abstract class NodeRequest<T extends @Nullable Object> {
             try {
                 deliver(reply, result);
             } catch (RuntimeException e) {
-                LOGGER.error("a reply threw; the request is done all the same", e);
+                LOGGER.error("a reply callback threw; the request itself succeeded", e);
             } catch (OutOfMemoryError e) {
                 throw reopened(e);
             }
@@ -78,7 +78,7 @@ public abstract class NodeRequest<T extends @Nullable Object> {
             try {
                 reply.failed(failure);
             } catch (RuntimeException e) {
-                LOGGER.error("a reply threw; the request has failed all the same", e);
+                LOGGER.error("a reply callback threw; the request had already failed", e);
             } catch (OutOfMemoryError e) {
                 throw reopened(e);
             }

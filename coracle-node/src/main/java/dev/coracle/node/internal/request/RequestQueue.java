@@ -42,7 +42,7 @@ public final class RequestQueue {
             openBytes.addAndGet(-request.sizeBytes);
             request.fail(RequestFailureFactory.of(
                     Failure.Kind.OVERLOADED,
-                    "requests of " + (open - request.sizeBytes) + " bytes are open, "
+                    "requests of " + (open - request.sizeBytes) + " bytes are pending, "
                             + Math.min(maxOpenBytes, share.limit()) + " are allowed"));
             return;
         }

@@ -366,10 +366,7 @@ public final class StoredLog implements Storage {
             wakeReader.run();
         }
         if (work.temporaryFailure != null && readFailure == null) {
-            LOG.warn(
-                    "{}entries cannot be read at present, and each tick tries again: {}",
-                    settings.logPrefix,
-                    work.temporaryFailure);
+            LOG.warn("{}entries cannot be read (retrying on each tick): {}", settings.logPrefix, work.temporaryFailure);
         }
         readFailure = work.temporaryFailure;
         if (readFailure != null) {

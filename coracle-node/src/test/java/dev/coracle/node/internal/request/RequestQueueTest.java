@@ -24,7 +24,7 @@ class RequestQueueTest {
         queue.submit(reply.proposal(0));
         assertThat(reply.failures).singleElement().satisfies(failure -> {
             assertThat(failure.kind()).isEqualTo(Failure.Kind.OVERLOADED);
-            assertThat(failure.text()).isEqualTo("requests of 276 bytes are open, 300 are allowed");
+            assertThat(failure.text()).isEqualTo("requests of 276 bytes are pending, 300 are allowed");
         });
         NodeRequest<?> first = queue.poll();
         assertThat(first).isNotNull();

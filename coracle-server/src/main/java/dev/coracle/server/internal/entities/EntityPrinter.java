@@ -70,7 +70,7 @@ public record EntityPrinter(PrintWriter out, boolean isJson) {
                         ? work.taskType().isPresent() ? ", given up" : ", the next when its class is resumed"
                         : ", the next at " + work.nextAttempt()));
         if (work.endedLeaders() > 0) {
-            line("  leaders that ended while it ran: " + work.endedLeaders());
+            line("  leaders that failed while it ran: " + work.endedLeaders());
         }
         if (work.waiting() > 0) {
             line("  messages that wait for it: " + work.waiting());

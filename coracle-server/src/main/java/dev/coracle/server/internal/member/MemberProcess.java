@@ -31,14 +31,14 @@ import picocli.CommandLine.Spec;
 /** Manages the life cycle of a process that runs one member: its signals, web server, output and exit status. */
 public final class MemberProcess {
     public static final String STARTS =
-            "The first start makes a new cluster of this one member; with --join it joins the cluster of other"
-                    + " members; with --members it is one of the first members of a new cluster; with --founders it founds"
-                    + " a cluster with the others or joins theirs. Every later start"
-                    + " continues from what the data folder holds, whichever of these is given.";
+            "By default, the first start bootstraps a cluster with only this member. Use --join to join"
+                    + " an existing cluster, --members to bootstrap one with several members, or --founders to do"
+                    + " whichever is needed. Later starts continue from the data directory, whichever of these options is given.";
     public static final String SOURCES =
-            "Each option can also be a variable, --data-dir for example CORACLE_DATA_DIR, and a key in the table"
-                    + " [${COMMAND-NAME}] of the file that --config names, such as data_dir. Arguments win over variables, and"
-                    + " these over the file. A SIZE is a number of bytes, or has a unit, as in 256MiB.";
+            "Each option can also be an environment variable, such as CORACLE_DATA_DIR for --data-dir,"
+                    + " or a key such as data_dir in the table [${COMMAND-NAME}] of the --config file. Arguments"
+                    + " override variables, and variables override the file. A SIZE is a number of bytes, or has a"
+                    + " unit, as in 256MiB.";
     public static final String ENDED =
             "0:the member left the cluster, was removed, or received SIGTERM, SIGINT or SIGHUP";
     public static final String FAILED = "1:the member failed to start, or failed later";
@@ -160,8 +160,7 @@ public final class MemberProcess {
                     try {
                         in.transferTo(OutputStream.nullOutputStream());
                     } catch (IOException e) {
-                        ServerLoggers.MEMBER.debug(
-                                "The standard input failed, which ends this process as its end does", e);
+                        ServerLoggers.MEMBER.debug("Reading standard input failed, so this process exits", e);
                     }
                     stop.run();
                 },

@@ -107,8 +107,8 @@ public final class InMemoryMapStateMachine implements MapStateMachine {
         String field = "snapshot: the value at " + Long.toUnsignedString(key);
         long length = u64(in);
         if (length < 0 || length > Integer.MAX_VALUE) {
-            throw new IOException(field + " has " + Long.toUnsignedString(length) + " bytes, at most "
-                    + Integer.MAX_VALUE + " can be");
+            throw new IOException(
+                    field + " has " + Long.toUnsignedString(length) + " bytes, must not exceed " + Integer.MAX_VALUE);
         }
         // readNBytes reads in chunks, so a corrupt length cannot allocate more memory than the stream has data.
         byte[] bytes = in.readNBytes((int) length);
@@ -121,7 +121,7 @@ public final class InMemoryMapStateMachine implements MapStateMachine {
                     .decode(ByteBuffer.wrap(bytes))
                     .toString();
         } catch (CharacterCodingException e) {
-            throw new IOException(field + " is no UTF-8", e);
+            throw new IOException(field + " is not valid UTF-8", e);
         }
     }
 }

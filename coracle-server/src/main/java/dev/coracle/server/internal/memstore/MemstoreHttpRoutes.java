@@ -135,7 +135,7 @@ public final class MemstoreHttpRoutes implements StateMachineHttpRoutes {
                             .decode(ByteBuffer.wrap(context.bodyAsBytes()))
                             .toString());
         } catch (CharacterCodingException e) {
-            throw new HttpResponseException(400, "body: it is no UTF-8");
+            throw new HttpResponseException(400, "body: it is not valid UTF-8");
         }
     }
 
@@ -147,7 +147,7 @@ public final class MemstoreHttpRoutes implements StateMachineHttpRoutes {
                 : new PutOrDeleteCommand(key, value, condition);
         if (command instanceof PutOrDeleteCommand && member.get().dialect() != Dialect.NATIVE) {
             throw new HttpResponseException(
-                    409, "the nodes of raftify in this cluster know no deletions and conditions");
+                    409, "the nodes of raftify in this cluster do not support deletions and conditions");
         }
         pending.answer(context, () -> member.get().propose(command), done -> {
             if (done) {
@@ -157,7 +157,7 @@ public final class MemstoreHttpRoutes implements StateMachineHttpRoutes {
                         context.status(412),
                         condition != null && condition.isEmpty()
                                 ? "there is a value at this key"
-                                : "there is no such value at this key any more; GET tells the present one and its ETag");
+                                : "there is no such value at this key any more; GET returns the current one and its ETag");
             }
         });
     }

@@ -105,8 +105,8 @@ public final class MemstoreOptions extends MemberOptions {
     private void check(MapCommand command, MapStateMachine store) {
         if (olderMembers && command instanceof PutOrDeleteCommand) {
             throw new CommandRefusedException(
-                    "members of an older version know no deletions and conditions: restart this"
-                            + " one without --older-members when all are upgraded");
+                    "members of an older version do not support deletions and conditions: restart this one"
+                            + " without --older-members when all are upgraded");
         }
         if (!(store instanceof InMemoryMapStateMachine heap)) {
             return;

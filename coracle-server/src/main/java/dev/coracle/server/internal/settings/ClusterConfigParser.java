@@ -41,13 +41,13 @@ public final class ClusterConfigParser {
         for (TomlTable peer : peers) {
             Member member = member(peer);
             if (!ids.add(member.id())) {
-                throw peer.bad("node_id", "is there twice, the ids of members must differ");
+                throw peer.bad("node_id", "is a duplicate, the ids of members must differ");
             }
             if (!addresses.add(member.address().toLowerCase(Locale.ROOT))) {
-                throw peer.bad("port", "makes " + member.address() + ", which is there twice, addresses must differ");
+                throw peer.bad("port", "makes " + member.address() + ", which is a duplicate, addresses must differ");
             }
             if (led && member.role() == Member.Role.LEADER) {
-                throw peer.bad("role", "is there twice, at most one member may have it");
+                throw peer.bad("role", "is a duplicate, at most one member may have it");
             }
             led |= member.role() == Member.Role.LEADER;
             members.add(member);

@@ -211,7 +211,7 @@ public record RaftifyConfig(
                 tables.stream().filter(table -> table.has(key)).toList();
         if (holders.size() > 1) {
             throw holders.get(1)
-                    .bad(key, "is there twice, also as " + holders.get(0).path(key) + "; keep one");
+                    .bad(key, "is set twice, also as " + holders.get(0).path(key) + "; keep one");
         }
         return holders.isEmpty() ? null : holders.get(0);
     }

@@ -110,7 +110,7 @@ public final class SettingsFile extends OptionsFromEnvironment {
                     command.name(),
                     keys,
                     key -> RaftifyConfig.SETTINGS.contains(key)
-                            ? "is no option; put it at the top of the file, above [" + command.name() + "]"
+                            ? "is not an option; put it at the top of the file, above [" + command.name() + "]"
                             : MisspelledNameMatcher.advice(key, keys));
         } catch (ConfigException e) {
             throw refusal(command, e);
@@ -128,7 +128,7 @@ public final class SettingsFile extends OptionsFromEnvironment {
         }
         String firstKey = key(option.names()[0]);
         if (!key.equals(firstKey) && table.has(firstKey)) {
-            throw table.bad(key, "is there twice, also as " + table.path(firstKey) + "; keep one");
+            throw table.bad(key, "is set twice, also as " + table.path(firstKey) + "; keep one");
         }
         Class<?> type = option.auxiliaryTypes()[0];
         List<String> values = table.scalars(key, type == String.class || type == Path.class);

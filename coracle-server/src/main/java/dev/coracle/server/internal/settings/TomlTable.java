@@ -143,7 +143,7 @@ final class TomlTable {
                 throw bad(key, "must be a plain value, not a table or a nested list");
             }
             if (verbatim && !element.isTextual() && !(element.isNumber() && isSpelled(key, element.asText()))) {
-                throw bad(key, "must be a text in quotes");
+                throw bad(key, "must be a string in quotes");
             }
             texts.add(legible(key, element.asText()));
         }
@@ -224,14 +224,14 @@ final class TomlTable {
     String text(String key) throws ConfigException {
         JsonNode value = value(key);
         if (!value.isTextual()) {
-            throw bad(key, "must be a text");
+            throw bad(key, "must be a string");
         }
         return legible(key, value.textValue());
     }
 
     private String legible(String key, String text) throws ConfigException {
         if (text.indexOf('\ufffd') >= 0) {
-            throw bad(key, "has characters that are no UTF-8; save the file in that encoding");
+            throw bad(key, "has characters that are not valid UTF-8; save the file in that encoding");
         }
         if (text.chars().anyMatch(Character::isISOControl)) {
             throw bad(

@@ -45,9 +45,9 @@ public final class UnusedEnvironmentVariables {
             if (named != null) {
                 String first = firstVariable(named);
                 if (value.isEmpty() && name.equals(PREFIX + "FOUNDERS") && !isDecided(named, parsed)) {
-                    throw new IllegalArgumentException(
-                            name + ": \"\" must not be empty, or each member would begin a"
-                                    + " cluster of its own. Give the first members as HOST:PORT,HOST:PORT,HOST:PORT, or unset it");
+                    throw new IllegalArgumentException(name
+                            + ": \"\" must not be empty, or each member would bootstrap its own cluster. Give the initial"
+                            + " members as HOST:PORT,HOST:PORT,HOST:PORT, or unset it");
                 } else if (value.isEmpty()) {
                     warnings.add(name + ": is empty, and counts as not set");
                 } else if (!first.equals(name)

@@ -45,7 +45,7 @@ final class HttpErrorMapper {
                         context.status(refusal.getStatus()), String.valueOf(refusal.getMessage())));
         routes.exception(Exception.class, (failure, context) -> {
             ServerLoggers.WEB.error("{} {} failed", context.method(), context.path(), failure);
-            HttpExchangeUtils.plain(context.status(500), "it failed unexpectedly; the log says how");
+            HttpExchangeUtils.plain(context.status(500), "the request failed unexpectedly; see the member's log");
         });
     }
 

@@ -82,7 +82,7 @@ public final class HttpExchangeUtils {
         try {
             return StandardCharsets.UTF_8.newDecoder().decode(bytes.flip()).toString();
         } catch (CharacterCodingException e) {
-            throw new HttpResponseException(400, field + ": \"" + abbreviated(text) + "\" is no UTF-8");
+            throw new HttpResponseException(400, field + ": \"" + abbreviated(text) + "\" is not valid UTF-8");
         }
     }
 

@@ -100,7 +100,7 @@ final class MemberRoutes {
     private void requireVoter(String field, long id) {
         if (!isVoter(id)) {
             throw new HttpResponseException(
-                    400, field + ": " + Long.toUnsignedString(id) + " is no voter of this cluster");
+                    400, field + ": " + Long.toUnsignedString(id) + " is not a voter of this cluster");
         }
     }
 
@@ -110,7 +110,7 @@ final class MemberRoutes {
 
     private void campaign(Context context) {
         if (!isVoter(raft().id())) {
-            throw new HttpResponseException(409, "this member is no voter, only voters can lead");
+            throw new HttpResponseException(409, "this member is not a voter, and only voters can lead");
         }
         raft().campaign();
         // The member handles requests in order, so this status reflects the campaign() call above. A member that is
@@ -121,9 +121,8 @@ final class MemberRoutes {
             throw new HttpResponseException(
                     409,
                     status.leader() == 0
-                            ? "this member does not ask for votes yet: it has just started, or heard from a leader; ask"
-                                    + " again in a moment"
-                            : Long.toUnsignedString(status.leader()) + " leads; POST /transfer_leader/" + id
+                            ? "this member cannot start an election yet: it has just started, or heard from a leader; ask again in a moment"
+                            : Long.toUnsignedString(status.leader()) + " is the leader; POST /transfer_leader/" + id
                                     + " makes this member lead instead");
         }
         HttpExchangeUtils.plain(context, "OK");

@@ -22,7 +22,7 @@ public final class PendingRequestLimiter {
     public <T> void answer(
             Context context, Supplier<? extends CompletableFuture<? extends T>> request, Consumer<? super T> onDone) {
         if (!requests.tryAcquire()) {
-            throw new HttpResponseException(503, "too many requests are under way; ask again in a moment");
+            throw new HttpResponseException(503, "too many requests are in progress; ask again in a moment");
         }
         CompletableFuture<? extends T> future;
         try {

@@ -78,7 +78,7 @@ final class WebServer implements AutoCloseable {
         } catch (RuntimeException e) {
             // Only log this. The member has already stopped, so the remaining requests could not have been served
             // anyway.
-            ServerLoggers.WEB.warn("Some requests were cut off: {}", root(e).toString());
+            ServerLoggers.WEB.warn("Some requests were aborted: {}", root(e).toString());
         }
     }
 

@@ -144,7 +144,7 @@ class InMemoryMapStateMachineTest {
         }
         assertThatThrownBy(() -> restore(store, SNAPSHOT + "00")).hasMessageContaining("after its 2 entries");
         assertThatThrownBy(() -> restore(store, SNAPSHOT.replace("c3a9", "c3c3")))
-                .hasMessageContaining("no UTF-8");
+                .hasMessageContaining("not valid UTF-8");
         assertThatThrownBy(() -> restore(store, "0100000000000000" + "0100000000000000" + "ffffffffffffffff"))
                 .hasMessageContaining("18446744073709551615 bytes");
         assertThat(store.get(1)).isEqualTo("kept");

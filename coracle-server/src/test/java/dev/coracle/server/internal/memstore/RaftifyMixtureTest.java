@@ -103,7 +103,7 @@ class RaftifyMixtureTest {
                 cluster.node(1).ok("snapshot");
                 cluster.restart(3);
                 cluster.compareMaps();
-                sent = cluster.node(1).hasLogged("to node 3: stored there")
+                sent = cluster.node(1).hasLogged("to node 3: delivered")
                         && cluster.node(3).hasLogged("Restoring state machine and snapshot metadata");
                 // What it had before stays in its storage, and would be applied again after a restart.
                 cluster.cutLog(3);

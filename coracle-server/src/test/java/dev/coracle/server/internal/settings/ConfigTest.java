@@ -75,7 +75,7 @@ class ConfigTest {
     void aSettingStandsInOnePlace() throws Exception {
         Path file = file("tick_interval = 1\nraft_config.tick_interval = 2");
         assertThatThrownBy(() -> read(file))
-                .hasMessage(file + ": raft_config.tick_interval: 2 is there twice, also as tick_interval; keep one");
+                .hasMessage(file + ": raft_config.tick_interval: 2 is set twice, also as tick_interval; keep one");
     }
 
     @Test
@@ -95,7 +95,7 @@ class ConfigTest {
             assertThat(read(file).electionTicks()).isEqualTo(7);
         }
         Files.write(file, "cluster_id = 'é'".getBytes(StandardCharsets.ISO_8859_1));
-        assertThatThrownBy(() -> read(file)).hasMessageContaining("cluster_id", "no UTF-8");
+        assertThatThrownBy(() -> read(file)).hasMessageContaining("cluster_id", "not valid UTF-8");
     }
 
     @Test
@@ -184,7 +184,7 @@ class ConfigTest {
             ip = 'localho:1', port = 1, node_id = 1, role = 'voter'                     | raft.peers[1].ip: "localho:1" must be an IPv4
             ip = '127.0.0.256', port = 1, node_id = 1, role = 'voter'                   | raft.peers[1].ip: "127.0.0.256" must be
             ip = ':::1', port = 1, node_id = 1, role = 'voter'                          | raft.peers[1].ip: ":::1" must be
-            ip = 1, port = 1, node_id = 1, role = 'voter'                               | raft.peers[1].ip: 1 must be a text
+            ip = 1, port = 1, node_id = 1, role = 'voter'                               | raft.peers[1].ip: 1 must be a string
             ip = '127.0.0.1', port = 0, node_id = 1, role = 'voter'                     | raft.peers[1].port: 0 must be
             ip = '127.0.0.1', port = 65536, node_id = 1, role = 'voter'                 | raft.peers[1].port: 65536 must be
             ip = '127.0.0.1', port = 1, node_id = 0, role = 'voter'                     | raft.peers[1].node_id: 0 must be

@@ -76,12 +76,12 @@ class SettingsFileTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            memstore.data_dir = 'données'                          | memstore.data_dir     | no UTF-8
+            memstore.data_dir = 'données'                          | memstore.data_dir     | not valid UTF-8
             memstore.data_dir = "c:\\new"                          | memstore.data_dir     | control character
             memstore.data_dir = 'a\302\240b'                       | memstore.data_dir     | no-break space
             memstore.data_dir = '~/data'                           | memstore.data_dir     | only a shell
             memstore.data_dir = 'data/${NAME}'                     | memstore.data_dir     | only a shell
-            memstore.data_dir = 'data '                            | memstore.data_dir     | outer spaces
+            memstore.data_dir = 'data '                            | memstore.data_dir     | leading or trailing spaces
             memstore.peer_addr = ''                                | memstore.peer_addr    | must not be empty
             memstore.peer_addr = []                                | memstore.peer_addr    | must not be empty
             memstore.join = []                                     | memstore.join         | must not be empty

@@ -140,7 +140,7 @@ class WebApiTest {
     @Test
     void bytesThatAreNoUtf8AreRefused() throws Exception {
         assertThat(put("/store/5/%ff").status()).isEqualTo(400);
-        assertThat(put("/store/5/%ff").text()).contains("value", "%ff", "no UTF-8");
+        assertThat(put("/store/5/%ff").text()).contains("value", "%ff", "not valid UTF-8");
         assertThat(put("/store/5/%c0%af").status()).isEqualTo(400);
         assertThat(put("/store/5/%ed%a0%80").status()).isEqualTo(400);
         assertThat(get("/store/5").status()).isEqualTo(404);
@@ -303,7 +303,7 @@ class WebApiTest {
                 WebApi learnerApi = start(learner)) {
             assertThat(send("PUT", voterApi, "/store/1/x").status()).isEqualTo(200);
             assertThat(send("POST", learnerApi, "/campaign"))
-                    .isEqualTo(new Answer(409, "this member is no voter, only voters can lead"));
+                    .isEqualTo(new Answer(409, "this member is not a voter, and only voters can lead"));
             assertThat(send("POST", voterApi, "/campaign")).isEqualTo(new Answer(200, "OK"));
         }
     }
@@ -368,7 +368,7 @@ class WebApiTest {
         assertThat(post("/demote/x/1").status()).isEqualTo(400);
         assertThat(post("/demote/" + term + "/x").status()).isEqualTo(400);
         assertThat(post("/demote/" + term + "/99"))
-                .isEqualTo(new Answer(400, "leader_id: 99 is no voter of this cluster"));
+                .isEqualTo(new Answer(400, "leader_id: 99 is not a voter of this cluster"));
         assertThat(post("/demote/" + term + "/1")).isEqualTo(new Answer(200, "OK"));
         assertThat(post("/campaign")).isEqualTo(new Answer(200, "OK"));
         assertThat(put("/store/11/led-again")).isEqualTo(new Answer(200, "OK"));
@@ -389,7 +389,7 @@ class WebApiTest {
         assertThat(post("/transfer_leader/" + Long.toUnsignedString(single.id())))
                 .isEqualTo(new Answer(200, "OK"));
         assertThat(post("/transfer_leader/99").status()).isEqualTo(400);
-        assertThat(post("/transfer_leader/99").text()).isEqualTo("id: 99 is no voter of this cluster");
+        assertThat(post("/transfer_leader/99").text()).isEqualTo("id: 99 is not a voter of this cluster");
         assertThat(post("/transfer_leader/me").status()).isEqualTo(400);
     }
 
@@ -508,7 +508,7 @@ class WebApiTest {
             assertThat(send("POST", apis.get(1), "/campaign"))
                     .isEqualTo(new Answer(
                             409,
-                            Long.toUnsignedString(members.get(0).id()) + " leads; POST /transfer_leader/"
+                            Long.toUnsignedString(members.get(0).id()) + " is the leader; POST /transfer_leader/"
                                     + Long.toUnsignedString(successor) + " makes this member lead instead"));
             assertThat(send("POST", apis.get(0), "/transfer_leader/" + Long.toUnsignedString(successor)))
                     .isEqualTo(new Answer(200, "OK"));

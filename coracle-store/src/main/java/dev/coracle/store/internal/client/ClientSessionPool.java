@@ -55,7 +55,7 @@ final class ClientSessionPool {
         if (slot == null) {
             return CompletableFuture.failedFuture(StoreExceptionFactory.retryable(
                     RaftException.Kind.OVERLOADED,
-                    "all " + MAX_SESSIONS + " sessions have writes pending; wait for some to end"));
+                    "all " + MAX_SESSIONS + " sessions have writes pending; wait for some to complete"));
         }
         try {
             // After an unexpected error, the command may never complete, which would eventually block the session.

@@ -33,7 +33,7 @@ final class PendingRequestQuota {
             return CompletableFuture.failedFuture(StoreExceptionFactory.retryable(
                     RaftException.Kind.OVERLOADED,
                     "this process has " + MAX_REQUESTS + " requests or " + maxBytes
-                            + " bytes of them pending, which is the limit; wait for some to end"));
+                            + " bytes of them pending, which is the limit; wait for some to complete"));
         }
         try {
             CompletableFuture<StoreResponse> pending = request.get();

@@ -33,7 +33,7 @@ public final class StoreCallbackScheduler implements AutoCloseable {
     private static final int MAX_OVERDUE_SWEEPS = 8;
 
     private static final String OVERDUE =
-            "the request has not ended within its timeout; has this process run out of memory?";
+            "the request has not completed within its timeout; has this process run out of memory?";
 
     private final World world;
     private final World.Worker timer;

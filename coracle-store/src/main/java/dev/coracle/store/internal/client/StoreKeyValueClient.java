@@ -154,7 +154,7 @@ public final class StoreKeyValueClient implements Keys {
         if (span.isEmpty() || span.key().isEmpty()) {
             throw new IllegalArgumentException(
                     "span: " + LockAndMapKeyNaming.quote(span.key()) + " to " + LockAndMapKeyNaming.quote(span.end())
-                            + " must begin with a key that is not empty, and end behind it");
+                            + " must begin with a key that is not empty, and end after it");
         }
         if (fromRevision <= 0) {
             throw new IllegalArgumentException("fromRevision: " + fromRevision + " must be greater than 0");

@@ -119,7 +119,7 @@ public final class StoreRequestSender {
 
     /** Logs a retry, since the application has no other way to learn why a lock or a watch makes no progress. */
     private void warnOfRetry(Throwable failure) {
-        maybeWarn("a lock or a watch tries again: "
+        maybeWarn("a lock or a watch is retrying: "
                 + StoreExceptionFactory.cause(failure).getMessage());
     }
 
@@ -232,8 +232,8 @@ public final class StoreRequestSender {
                         RaftException.Kind.NO_LEADER,
                         failure != null && RaftException.of(failure).kind() == RaftException.Kind.NO_LEADER
                                 ? String.valueOf(RaftException.of(failure).getMessage())
-                                : "the store has not started in time, or its heaps hold no more writes at once;"
-                                        + " does a majority of its members run?")),
+                                : "the store has not started in time, or its heaps cannot hold more concurrent writes; is a"
+                                        + " majority of its members running?")),
                 StoreCallbackScheduler.failing(outcome));
     }
 }

@@ -24,7 +24,8 @@ import java.util.concurrent.CompletableFuture;
 final class LockOwnershipVerifier {
     static final String GONE = "its key was deleted, for example by an operator";
 
-    private static final String UNINFORMED = "this process has learned nothing current from the store for a TTL";
+    private static final String UNINFORMED =
+            "this process has received no up-to-date response from the store for a TTL";
 
     /**
      * The maximum number of lock keys per read. This is one less than the maximum number of operations in a

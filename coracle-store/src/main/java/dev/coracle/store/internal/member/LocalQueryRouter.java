@@ -189,7 +189,7 @@ final class LocalQueryRouter {
         if (now) {
             LOG.warn("this process's member does not keep up, so its locks, watches and reads use the leader");
         } else {
-            LOG.info("this process's member keeps up again");
+            LOG.info("this process's member has caught up");
         }
     }
 }

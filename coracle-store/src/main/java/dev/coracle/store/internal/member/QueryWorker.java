@@ -128,7 +128,8 @@ final class QueryWorker {
         }
         for (PendingQuery answer = first(byDeadline); answer != null && answer.deadlineNanos <= nowNanos; ) {
             answer.fail(StoreExceptionFactory.retryable(
-                    RaftException.Kind.TIMED_OUT, "the member did not get to the read in time; others read too much"));
+                    RaftException.Kind.TIMED_OUT,
+                    "the member did not start the read in time; it is overloaded with reads"));
             answer = first(byDeadline);
         }
     }

@@ -80,7 +80,7 @@ final class StoreMessageEnvelope {
 
     IllegalArgumentException unknownKind() {
         return new IllegalArgumentException("kind: " + kind
-                + " is no message of this version of the store; is the other side a store, and not newer?");
+                + " is not a message of this version of the store; is the other side a store, and not newer?");
     }
 
     byte[] encode() {
@@ -91,7 +91,7 @@ final class StoreMessageEnvelope {
         try {
             return CODEC.decode(bytes);
         } catch (CodecException e) {
-            throw new IllegalArgumentException("this is no message of a store: " + e.getMessage(), e);
+            throw new IllegalArgumentException("this is not a message of a store: " + e.getMessage(), e);
         }
     }
 

@@ -187,7 +187,8 @@ public final class StoreSnapshotFormat {
     private static DataInputStream open(InputStream source) throws IOException {
         DataInputStream in = new DataInputStream(new BufferedInputStream(source, BUFFER_BYTES));
         if (in.readInt() != MAGIC) {
-            throw new IOException("this is no snapshot of a store; does the directory belong to another application?");
+            throw new IOException(
+                    "this is not a snapshot of a store; does the directory belong to another application?");
         }
         int version = in.readUnsignedByte();
         if (version != VERSION) {

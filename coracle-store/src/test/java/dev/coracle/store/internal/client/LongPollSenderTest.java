@@ -111,7 +111,7 @@ class LongPollSenderTest implements StoreConnection {
 
     @Test
     void aWatchOutlastsATimeoutThatAnEarlierVersionReportsAsARefusal() {
-        String text = "the query threw: dev.coracle.RaftException: the member did not get to the read in time";
+        String text = "the query threw: dev.coracle.RaftException: the member did not start the read in time";
         member = question -> CompletableFuture.failedFuture(new RaftException(
                 RaftException.Kind.REFUSED,
                 RaftException.Certainty.NOT_DONE,

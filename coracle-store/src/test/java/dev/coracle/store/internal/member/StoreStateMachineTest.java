@@ -92,7 +92,7 @@ class StoreStateMachineTest extends DrivenMachine {
         nanos += TIME_LEFT.toNanos();
         questions.expire();
 
-        assertThatThrownBy(() -> answer.getNow(null)).hasMessageContaining("did not get to the read in time");
+        assertThatThrownBy(() -> answer.getNow(null)).hasMessageContaining("did not start the read in time");
     }
 
     @Test

@@ -139,7 +139,7 @@ class LowCapacityClusterTest {
         hosts.join(new Room(AMPLE, 64));
         ask(HostClient::pauseMoves);
         hosts.lose(2);
-        awaitObstacle("has 2 of its 3 replicas on hosts that can keep them: node 4 has no room for");
+        awaitObstacle("has 2 of its 3 replicas on hosts that can keep them: node 4 has no capacity for");
         awaitCopyOn(hosts.join(new Room(AMPLE, AMPLE)));
     }
 
@@ -148,7 +148,7 @@ class LowCapacityClusterTest {
         start(32, 8);
         int tight = hosts.join(new Room(64, AMPLE));
         hosts.lose(2);
-        awaitObstacle("given up, since it took its host's heap of 80 KiB above 80 %");
+        awaitObstacle("abandoned, because it took its host's heap of 80 KiB above 80 %");
         assertThat(hosts.used(tight)).isZero();
         awaitCopyOn(hosts.join(new Room(AMPLE, AMPLE)));
     }

@@ -39,14 +39,15 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     private static final int MAX_RETAINED_BYTES = 2 << 10;
 
     private static final Status TOO_MANY_CLIENTS = Status.RESOURCE_EXHAUSTED.withDescription(
-            "the node has no room for the connections of more clients: share or close clients, or raise the node's limit"
-                    + " of open files and its heap");
+            "the node cannot accept more client connections: share or close clients, or raise the node's"
+                    + " limit of open files and its heap");
 
     private static final Status NO_MEMORY = Status.RESOURCE_EXHAUSTED.withDescription(
-            "too many bytes of replies are queued for slow connections: send fewer requests at once, or raise the node's heap");
+            "too many bytes of replies are queued for slow connections: send fewer requests"
+                    + " concurrently, or raise the node's heap");
 
     private static final Status SHARE_USED_UP = Status.RESOURCE_EXHAUSTED.withDescription(
-            "this group has used up its share of the host's pending requests: send it fewer requests at once");
+            "this group has used up its share of the host's pending requests: send it fewer requests concurrently");
 
     /** Limits how much of the server's capacity for pending requests a single Raft group may use. */
     interface Shares {

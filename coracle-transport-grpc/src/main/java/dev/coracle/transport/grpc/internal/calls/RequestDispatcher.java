@@ -41,7 +41,7 @@ public final class RequestDispatcher {
     public static final Metadata.Key<String> BUSY = Metadata.Key.of("coracle-busy", Metadata.ASCII_STRING_MARSHALLER);
 
     private static final Status TOO_MANY_BYTES = Status.RESOURCE_EXHAUSTED.withDescription(
-            "too many bytes of requests are pending: send fewer large requests at once, or raise the node's heap");
+            "too many bytes of requests are pending: send fewer large requests concurrently, or raise the node's heap");
 
     private final int maxCalls;
 

@@ -66,7 +66,7 @@ public final class PeerHandshakeValidator {
                 config.listener.misaddressed(handshake);
             }
             if (config.admission.isWaiting()) {
-                return Verdict.refused(RefusalCode.CLUSTER, "the process here has no data, and is no member yet");
+                return Verdict.refused(RefusalCode.CLUSTER, "the process here has no data, and is not a member yet");
             }
             Verdict other = mismatch(RefusalCode.CLUSTER, "cluster", config.clusterId, handshake.clusterId());
             return isOtherSort(handshake)

@@ -168,7 +168,7 @@ public final class ProtocolDetector {
     }
 
     private void logClosing(@Nullable SocketAddress remote, String reason, boolean warning) {
-        String format = "closing a connection from {}: {}; repetitions are not logged";
+        String format = "closing a connection from {}: {}; further occurrences are not logged";
         if (remote == null || !loggedHosts.add(remote, reason)) {
             LOG.debug("closing a connection from {}: {}", remote, reason);
         } else if (warning) {

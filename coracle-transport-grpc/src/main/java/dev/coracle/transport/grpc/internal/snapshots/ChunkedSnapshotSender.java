@@ -199,7 +199,7 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
             }
         }
         if (delayMillis < 0) {
-            end("given up after " + MAX_ATTEMPTS_WITHOUT_PROGRESS + " connections without progress: " + text);
+            end("abandoned after " + MAX_ATTEMPTS_WITHOUT_PROGRESS + " connections without progress: " + text);
         } else {
             pause();
             resources.scheduler().later(this::start, delayMillis);

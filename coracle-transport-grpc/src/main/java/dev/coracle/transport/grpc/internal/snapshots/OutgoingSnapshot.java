@@ -175,7 +175,7 @@ public abstract class OutgoingSnapshot {
             ended = true;
         }
         if (failure == null) {
-            LOG.info("snapshot {} to {}: stored there", index(), peer());
+            LOG.info("snapshot {} to {}: delivered", index(), peer());
         } else {
             LOG.warn("snapshot {} to {}: {}", index(), peer(), failure);
         }
