@@ -72,8 +72,9 @@ spec:
     metadata:
       labels: {app: shop}
     spec:
-      # Spring completes its requests for up to 30 seconds. The host then transfers its leaderships and closes its log.
-      terminationGracePeriodSeconds: 60
+      # Spring completes its requests for up to 30 seconds. The host waits up to 20 seconds for its running tasks
+      # (coracle.host.task-handover-timeout), transfers its leaderships and closes its log.
+      terminationGracePeriodSeconds: 80
       # The environment variables of services whose names begin with "coracle" would be mistaken for settings.
       enableServiceLinks: false
       # Spread the hosts, because the failure of a node with two hosts can cost a group its majority.

@@ -574,7 +574,8 @@ public final class HostClient implements AutoCloseable {
     }
 
     /**
-     * Transfers a group's leadership to its replica on the given host.
+     * Transfers a group's leadership to its replica on the given host. A shard of entities first lets its running tasks
+     * finish, and that time does not count toward the request timeout.
      *
      * @return a future that completes when that replica is the leader
      */
@@ -594,7 +595,8 @@ public final class HostClient implements AutoCloseable {
     }
 
     /**
-     * Distributes the leadership of the groups evenly across the hosts.
+     * Distributes the leadership of the groups evenly across the hosts. A transfer that is waiting for the running
+     * tasks of entities is counted, but may complete after the returned future.
      *
      * @return a future that completes with the number of leadership transfers, or fails with an {@link IOException} if
      *     no host responds or a transfer fails

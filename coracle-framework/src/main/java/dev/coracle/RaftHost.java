@@ -446,7 +446,8 @@ public final class RaftHost implements AutoCloseable {
 
     /**
      * Distributes the leadership of the groups evenly across the hosts that are not lagging. This also happens
-     * automatically when a host starts or joins.
+     * automatically when a host starts or joins. A transfer that is waiting for the running tasks of entities is
+     * counted, but may complete after the returned future.
      *
      * @return a future that completes with the number of leadership transfers
      */

@@ -2,6 +2,7 @@ package dev.coracle.entities;
 
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,6 +76,19 @@ public final class EntityHost {
      */
     public EntityHost container(Container container) {
         services.setContainer(container);
+        return this;
+    }
+
+    /**
+     * Sets how long this host waits for running tasks before it hands over a shard's leadership, for example when it is
+     * closed. All shards wait concurrently. A task that takes longer is interrupted, and the next leader runs it again.
+     * The default is 20 seconds, and zero disables the wait.
+     *
+     * @return this registry
+     * @throws IllegalArgumentException if the timeout is negative or longer than 10 minutes
+     */
+    public EntityHost taskHandoverTimeout(Duration timeout) {
+        services.setHandoverTimeout(timeout);
         return this;
     }
 }

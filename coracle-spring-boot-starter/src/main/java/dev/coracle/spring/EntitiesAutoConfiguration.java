@@ -7,6 +7,7 @@ import dev.coracle.RequestObserver;
 import dev.coracle.entities.EntityHost;
 import dev.coracle.entities.EntityType;
 import java.util.List;
+import java.util.Optional;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -43,10 +44,22 @@ class EntitiesAutoConfiguration {
 
     @Bean
     @ConditionalOnBean(RaftHostAutoConfiguration.class)
-    EntityGroupTypes coracleEntityGroups(List<EntityType<?>> types, EntityServiceBeanProvider container) {
+    EntityGroupTypes coracleEntityGroups(
+            List<EntityType<?>> types, EntityServiceBeanProvider container, HostProperties properties) {
         return new EntityGroupTypes(
                 types.stream().<GroupType<?, ?, ?>>map(EntityType::groupType).toList(),
-                builder -> EntityHost.of(builder).container(container));
+                builder -> configure(EntityHost.of(builder).container(container), properties));
+    }
+
+    private static void configure(EntityHost host, HostProperties properties) {
+        try {
+            Optional.ofNullable(properties.taskHandoverTimeout()).ifPresent(host::taskHandoverTimeout);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(
+                    String.valueOf(e.getMessage())
+                            .replace("taskHandoverTimeout", HostProperties.PREFIX + ".task-handover-timeout"),
+                    e);
+        }
     }
 
     @Bean

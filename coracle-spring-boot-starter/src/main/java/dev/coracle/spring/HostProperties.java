@@ -1,5 +1,6 @@
 package dev.coracle.spring;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -23,6 +24,8 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
  *     types.
  * @param repair Whether to drop the state machine bean's replica if it fails to start. The next start gets a fresh copy
  *     from the other hosts.
+ * @param taskHandoverTimeout Maximum time to wait for the running tasks of entities before a planned leadership
+ *     transfer, such as at shutdown. The default is 20 seconds.
  */
 @ConfigurationProperties(HostProperties.PREFIX)
 record HostProperties(
@@ -32,11 +35,12 @@ record HostProperties(
         @Nullable String zone,
         @Nullable String leaderZone,
         @Nullable List<String> createdTypes,
-        @DefaultValue("false") boolean repair) {
+        @DefaultValue("false") boolean repair,
+        @Nullable Duration taskHandoverTimeout) {
     static final String PREFIX = RaftProperties.PREFIX + ".host";
 
     static boolean isSetting(ConfigurationPropertyName property) {
-        return Stream.of(".enabled", ".zone", ".leader-zone", ".created-types", ".repair")
+        return Stream.of(".enabled", ".zone", ".leader-zone", ".created-types", ".repair", ".task-handover-timeout")
                         .map(name -> ConfigurationPropertyName.of(PREFIX + name))
                         .anyMatch(property::equals)
                 || ConfigurationPropertyName.of(PREFIX + ".shards").isAncestorOf(property)

@@ -131,6 +131,12 @@ record UnusedPropertyDetector(
                     ? ""
                     : ": the starter runs no host. That needs coracle.host.enabled, and no RaftHost bean";
         }
+        if (setting.equals("taskHandoverTimeout")
+                && EntityGroupTypes.of(beans.getBeanProvider(EntityGroupTypes.class))
+                        .names()
+                        .isEmpty()) {
+            return ": the host runs no EntityType bean";
+        }
         return setting.equals("repair") && !parts.machine()
                 ? ": the host runs no state machine bean; use `cluster repair`"
                 : "";

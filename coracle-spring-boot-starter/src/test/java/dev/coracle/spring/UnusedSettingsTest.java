@@ -69,6 +69,7 @@ class UnusedSettingsTest {
             "host.leader-zone=?",
             "host.created-types=missing",
             "host.repair=true",
+            "host.task-handover-timeout=-1s",
             "store.lease-ttl=1ms",
             "store.process-name=" + "x".repeat(201));
 

@@ -208,6 +208,12 @@ public class EntityBugsTest {
                     "leader/ShardBatchBuilder",
                     ": paused.names, turn",
                     ": Set.of(), turn"),
+            bug(
+                    "a handover ignores running tasks",
+                    Promise.TASK_HANDOVER,
+                    "leader/ShardTaskRunner",
+                    ">= services.handoverNanos()",
+                    ">= 0"),
             bug("a copy runs inherited tasks", Promise.RESTORES, "leader/ShardTaskRunner", "!turn.isHeld()", "true"),
             bug(
                     "the tasks of a deleted entity stay",

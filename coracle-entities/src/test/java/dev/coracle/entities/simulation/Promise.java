@@ -34,6 +34,8 @@ enum Promise {
     TASK_LIMIT,
     /** A due task starts if its host has a free slot. Timed-out attempts hold no slot, and retries never hold all. */
     TASK_ISOLATION,
+    /** A planned handover starts no task, and waits for those that are running. */
+    TASK_HANDOVER,
     /** No paused timer or message counts unless an operator retries it, no paused task starts, and a resume lets them run. */
     PAUSES,
     /** A deletion says what it drops. Messages to the deleted shards come back once, and none reaches their successors too. */

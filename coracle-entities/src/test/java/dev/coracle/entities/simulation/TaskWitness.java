@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
@@ -27,6 +28,7 @@ import java.util.stream.Stream;
  */
 final class TaskWitness implements Environment {
     private static final long TIMEOUT_NANOS = Account.TASK_TIMEOUT.toNanos();
+    private static final long HANDOVER_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     private record Queue(String type, boolean isRetry) {
         static Queue of(StoredTask task) {
@@ -51,6 +53,14 @@ final class TaskWitness implements Environment {
     /** The queues in which the last turn left a due task. The host may reserve a slot for each. */
     private Set<Queue> waiting = Set.of();
 
+    /** A handover's hold on new tasks, which expires between the two times. */
+    private record Hold(long earliestEndNanos, long latestEndNanos) {}
+
+    private Hold hold;
+
+    /** When the first handover of this term began, or null. */
+    private Long handoverNanos;
+
     private long term;
     private Turn<?, ?> turn;
     private long turnNanos;
@@ -67,11 +77,36 @@ final class TaskWitness implements Environment {
     void onLeadership(long newTerm) {
         if (newTerm != term) {
             term = newTerm;
+            hold = null;
+            handoverNanos = null;
             open.clear();
             attempted.clear();
             waiting = Set.of();
             provider.leaders.remove(this);
         }
+    }
+
+    boolean finishTasks(long holdNanos) {
+        long beforeNanos = nanoTime();
+        boolean mayTransfer = shard.finishTasks(holdNanos);
+        hold = new Hold(beforeNanos + holdNanos, nanoTime() + holdNanos);
+        handoverNanos = handoverNanos == null ? beforeNanos : handoverNanos;
+        if (!mayTransfer) {
+            audit.saw("a handover that waits for a task");
+        } else if (nanoTime() - handoverNanos < HANDOVER_NANOS) {
+            audit.require(
+                    open.stream().allMatch(attempt -> nanoTime() - attempt.turnNanos >= TIMEOUT_NANOS),
+                    Promise.TASK_HANDOVER,
+                    "%s hands over while it runs %s",
+                    life,
+                    open);
+        }
+        return mayTransfer;
+    }
+
+    void resumeTasks() {
+        hold = null;
+        shard.resumeTasks();
     }
 
     /** @param currentLife null in a cluster that only tries a release */
@@ -114,6 +149,12 @@ final class TaskWitness implements Environment {
             audit.require(!life.isHeldCopy, Promise.RESTORES, "%s attempts task %d before its release", life, id);
         }
         audit.require(!isPaused(task), Promise.PAUSES, "%s attempts the paused task %d", life, id);
+        audit.require(
+                hold == null || nanoTime() - hold.earliestEndNanos >= 0,
+                Promise.TASK_HANDOVER,
+                "%s starts task %d during a handover",
+                life,
+                id);
         audit.tasks.onStart(id, task.type(), task.failures(), turn.now());
 
         Attempt attempt = new Attempt(task, turnNanos, nanoTime());
@@ -187,6 +228,7 @@ final class TaskWitness implements Environment {
             } else if (task.dueMillis() <= turn.now().toEpochMilli()
                     && !attempted.contains(List.of(task.id(), task.dueMillis()))
                     && !turn.isHeld()
+                    && (hold == null || turnNanos - hold.latestEndNanos >= 0)
                     && !isPaused(task)) {
                 found.add(Queue.of(task));
             }

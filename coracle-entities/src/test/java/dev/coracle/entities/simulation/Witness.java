@@ -99,6 +99,15 @@ final class Witness implements InvocationHandler {
                 shard.onLeadership((Long) arguments[0]);
             }
             return null;
+        } else if (name.equals("finishTasks")) {
+            synchronized (provider) {
+                return tasks.finishTasks((Long) arguments[0]);
+            }
+        } else if (name.equals("resumeTasks")) {
+            synchronized (provider) {
+                tasks.resumeTasks();
+            }
+            return null;
         } else if (loads && isDamaged) {
             throw new IOException("the test has damaged this replica");
         } else if (name.equals("apply")

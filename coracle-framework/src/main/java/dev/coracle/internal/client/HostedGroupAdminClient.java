@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -119,22 +120,28 @@ public final class HostedGroupAdminClient {
     @SuppressWarnings("NullAway")
     public CompletableFuture<@Nullable Void> transferLeadership(String name, long host) {
         long deadlineNanos = innerDeadline(calls.timeout());
-        return run(name, calls.timeout(), group -> {
-            PendingRequestTracker requests = groups.forOperator(group.row());
-            CompletableFuture<VoidResult> done = new CompletableFuture<>();
-            new RetryingRequest<>(
-                            requests.route(),
-                            new TransferLeadershipTask(group.on(host).id()),
-                            deadlineNanos,
-                            ReplyCallbackFactory.of(
-                                    done::complete,
-                                    failure -> done.completeExceptionally(requests.exception(new Failure(
-                                            failure.kind(),
-                                            failure.leader(),
-                                            group.row().namingHosts(failure.text()))))))
-                    .begin();
-            return done.thenApply(any -> null);
-        });
+        // The transfer enforces its own deadline, which a leader with running tasks can extend.
+        AtomicBoolean isExtended = new AtomicBoolean();
+        return calls.run(
+                calls.timeout(),
+                isExtended::get,
+                () -> locate(name).thenCompose(group -> {
+                    PendingRequestTracker requests = groups.forOperator(group.row());
+                    CompletableFuture<VoidResult> done = new CompletableFuture<>();
+                    new RetryingRequest<>(
+                                    requests.route(),
+                                    new TransferLeadershipTask(group.on(host).id()),
+                                    deadlineNanos,
+                                    ReplyCallbackFactory.of(
+                                            done::complete,
+                                            failure -> done.completeExceptionally(requests.exception(new Failure(
+                                                    failure.kind(),
+                                                    failure.leader(),
+                                                    group.row().namingHosts(failure.text()))))))
+                            .onAwaitingTasks(() -> isExtended.set(true))
+                            .begin();
+                    return done.thenApply(any -> null);
+                }));
     }
 
     // Suppresses a false warning: the null checker does not know that a Void is always null.
@@ -221,28 +228,28 @@ public final class HostedGroupAdminClient {
     }
 
     private <T> CompletableFuture<T> run(String name, Duration limit, Function<Located, CompletableFuture<T>> step) {
+        return calls.run(limit, () -> locate(name).thenCompose(step));
+    }
+
+    private CompletableFuture<Located> locate(String name) {
         byte[] request = GroupLocations.request(List.of(name));
-        return calls.run(
-                limit,
-                () -> calls.find()
-                        .thenCompose(hosts -> calls.callHost(
-                                        hosts.clusterId(), hosts.address(), CallKind.LOCATE, request)
-                                .thenApply(RpcClientUtils.decoding(hosts.address(), GroupLocations::decode))
-                                .handle((reply, error) -> {
-                                    if (error != null) {
-                                        throw new CompletionException(MemberAdminClient.asIoException(error));
-                                    }
-                                    if (reply.found().isEmpty()) {
-                                        throw failure(
-                                                reply.complete()
-                                                        ? "there is no group \"" + name
-                                                                + "\"; the name of a shard ends with its number, as in carts/0"
-                                                        : hosts.address() + " knows no group \"" + name
-                                                                + "\", and reaches no leader of the hosts, or they have not recorded it yet");
-                                    }
-                                    return new Located(hosts, reply.found().get(0));
-                                }))
-                        .thenCompose(step));
+        return calls.find()
+                .thenCompose(hosts -> calls.callHost(hosts.clusterId(), hosts.address(), CallKind.LOCATE, request)
+                        .thenApply(RpcClientUtils.decoding(hosts.address(), GroupLocations::decode))
+                        .handle((reply, error) -> {
+                            if (error != null) {
+                                throw new CompletionException(MemberAdminClient.asIoException(error));
+                            }
+                            if (reply.found().isEmpty()) {
+                                throw failure(
+                                        reply.complete()
+                                                ? "there is no group \"" + name
+                                                        + "\"; the name of a shard ends with its number, as in carts/0"
+                                                : hosts.address() + " knows no group \"" + name
+                                                        + "\", and reaches no leader of the hosts, or they have not recorded it yet");
+                            }
+                            return new Located(hosts, reply.found().get(0));
+                        }));
     }
 
     private static CompletionException failure(String text) {

@@ -47,6 +47,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -511,12 +512,15 @@ public final class MemberAdminClient {
      * of timers whose delays double. Timers are not canceled, so a single long timer would stay in memory for up to an
      * hour after its request has completed.
      */
-    private void expireAfter(long number, Duration limit, long passedNanos) {
+    private void expireAfter(long number, Duration limit, BooleanSupplier isExtended, long passedNanos) {
+        if (isExtended.getAsBoolean()) {
+            return;
+        }
         long stepNanos = Math.min(limit.toNanos() - passedNanos, Math.max(timeout.toNanos(), passedNanos));
         if (stepNanos <= 0) {
             fail(number, new IOException("no answer in time, which is " + limit.toMillis() + " ms"));
         } else if (pending.containsKey(number)) {
-            worker.schedule(() -> expireAfter(number, limit, passedNanos + stepNanos), stepNanos);
+            worker.schedule(() -> expireAfter(number, limit, isExtended, passedNanos + stepNanos), stepNanos);
         }
     }
 
@@ -525,6 +529,11 @@ public final class MemberAdminClient {
      * application.
      */
     <T> CompletableFuture<T> run(Duration limit, Supplier<CompletableFuture<T>> request) {
+        return run(limit, () -> false, request);
+    }
+
+    /** Starts a request whose time limit no longer applies once {@code isExtended} returns true. */
+    <T> CompletableFuture<T> run(Duration limit, BooleanSupplier isExtended, Supplier<CompletableFuture<T>> request) {
         RequestPromise<T> promise = origin.newPromise();
         long number = numbers.incrementAndGet();
         pending.put(number, promise);
@@ -533,7 +542,7 @@ public final class MemberAdminClient {
         } else if (pending.size() > MAX_PENDING) {
             fail(number, new IOException("the client has " + MAX_PENDING + " open requests already: wait for them"));
         } else {
-            expireAfter(number, limit, 0);
+            expireAfter(number, limit, isExtended, 0);
             var unused = CompletableFuture.completedFuture(request)
                     .thenComposeAsync(Supplier::get, worker::execute)
                     .whenComplete((value, error) -> {

@@ -65,7 +65,7 @@ public final class LeadershipHandover {
     /**
      * Transfers leadership to another voter if this node is the leader, so that stopping this node does not leave the
      * cluster without a leader. The returned future completes when the transfer has succeeded or failed, which takes at
-     * most one election timeout.
+     * most one election timeout after the running tasks have finished.
      */
     public CompletableFuture<?> handOver() {
         LeaderTaskContext local = context.get();

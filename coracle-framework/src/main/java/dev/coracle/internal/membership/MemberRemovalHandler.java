@@ -15,6 +15,7 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** Stops a member that leaves its cluster, or learns that it was removed. */
 public final class MemberRemovalHandler {
@@ -49,11 +50,13 @@ public final class MemberRemovalHandler {
     /** Removes this member from the cluster and stops it. */
     public void leave(long deadlineNanos, Reply<VoidResult> reply) {
         leaving = true;
+        long timeoutNanos = deadlineNanos - timing.nanoTime();
+        AtomicLong stopDeadlineNanos = new AtomicLong(deadlineNanos);
         new RetryingRequest<>(route, new RemoveMemberTask(id), deadlineNanos, new Reply<VoidResult>() {
                     @Override
                     public void done(VoidResult done) {
                         worker.execute(() -> stopAsRemoved("its removal was acknowledged"));
-                        replyWhenStopped(deadlineNanos, reply);
+                        replyWhenStopped(stopDeadlineNanos.get(), reply);
                     }
 
                     @Override
@@ -62,13 +65,14 @@ public final class MemberRemovalHandler {
                         if (reason != null && reason.kind() == StopReason.Kind.LEFT) {
                             // The request failed, but this member has already applied its own removal from the log, so
                             // it has left anyway.
-                            replyWhenStopped(deadlineNanos, reply);
+                            replyWhenStopped(stopDeadlineNanos.get(), reply);
                         } else {
                             leaving = false;
                             reply.failed(failure);
                         }
                     }
                 })
+                .onAwaitingTasks(() -> stopDeadlineNanos.set(timing.nanoTime() + timeoutNanos))
                 .begin();
     }
 

@@ -164,12 +164,13 @@ public final class MembershipChangeRunner {
             fail(refusal);
             return;
         }
-        check(
-                change,
-                deadlineNanos,
-                ReplyCallbackFactory.onDone(
-                        reply,
-                        proven -> local.handOver(VoterChange.without(proven, change.gaining()), deadlineNanos, reply)));
+        check(change, deadlineNanos, ReplyCallbackFactory.onDone(reply, proven -> {
+            if (local.finishTasks()) {
+                local.handOver(VoterChange.without(proven, change.gaining()), deadlineNanos, reply);
+            } else {
+                reply.failed(local.awaitingTasks());
+            }
+        }));
     }
 
     private @Nullable Failure refusal(VoterChange change) {

@@ -37,7 +37,7 @@ public record TransferLeadershipTask(long target) implements LeaderTaskWithoutRe
     public void perform(LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
         local.withMembership(deadlineNanos, reply, members -> {
             if (members.configuration().voters().contains(target)) {
-                local.transferTo(target, deadlineNanos, ReplyCallbackFactory.withoutResult(reply));
+                local.transferOnRequest(target, deadlineNanos, ReplyCallbackFactory.withoutResult(reply));
             } else {
                 reply.failed(ReplyCallbackFactory.refused("id: " + Long.toUnsignedString(target) + " is no voter"));
             }

@@ -14,13 +14,17 @@ import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
+import dev.coracle.node.text.Phrase;
 import dev.coracle.raft.Status;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** The parts of a running member that a {@link LeaderTask} uses. */
@@ -38,6 +42,10 @@ public record LeaderTaskContext(
         Clock clock,
         RetryAndDeadlineScheduler timer,
         long electionNanos) {
+    /** A request with less time left than this transfers the leadership without waiting for running tasks. */
+    public static final long TRANSFER_RESERVE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final long TASK_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final String REPLICATING = "StateReplicate";
 
     /**
@@ -110,7 +118,8 @@ public record LeaderTaskContext(
     /**
      * Transfers leadership to the most up-to-date responsive member of {@code voters}, so that the request can be
      * retried there. This method therefore always fails {@code reply}. After a successful transfer, the failure is
-     * {@code NOT_LEADER} and names the new leader. Otherwise it explains why the transfer failed.
+     * {@code NOT_LEADER} and names the new leader. Otherwise it explains why the transfer failed. If there is a
+     * successor, running tasks finish first, and that time does not count toward the deadline.
      */
     public void handOver(List<Long> voters, long deadlineNanos, Reply<?> reply) {
         node.status(deadlineNanos, ReplyCallbackFactory.onDone(reply, status -> {
@@ -131,15 +140,77 @@ public record LeaderTaskContext(
                         "no other voter is ready to take over from the leader, " + MemberIds.nameOf(node.id())));
                 return;
             }
-            transferToFirst(candidates, deadlineNanos, reply);
+            if (finishTasks()) {
+                transferToFirst(candidates, deadlineNanos, reply);
+            } else {
+                // Choose again afterward, because the successor may stop in the meantime.
+                afterTasks(deadlineNanos - clock.nanoTime(), reply, renewed -> handOver(voters, renewed, reply));
+            }
         }));
+    }
+
+    /**
+     * Transfers leadership to {@code target}, which must be ready to lead. Running tasks finish first, and that time does
+     * not count toward the deadline.
+     */
+    public void transferTo(long target, long deadlineNanos, Reply<Long> reply) {
+        if (target == node.id() || finishTasks()) {
+            transferNow(target, deadlineNanos, reply);
+        } else {
+            afterTasks(deadlineNanos - clock.nanoTime(), reply, renewed -> transferNow(target, renewed, reply));
+        }
+    }
+
+    /**
+     * Transfers leadership for a sender that expects a response by the deadline. While tasks are running, the sender is
+     * told to retry, which renews its deadline. A sender of an older release does not renew it, so its last retry
+     * interrupts the tasks instead of timing out.
+     */
+    public void transferOnRequest(long target, long deadlineNanos, Reply<Long> reply) {
+        if (target == node.id() || finishTasks() || deadlineNanos - clock.nanoTime() < TRANSFER_RESERVE_NANOS) {
+            transferNow(target, deadlineNanos, reply);
+            return;
+        }
+        node.status(deadlineNanos, ReplyCallbackFactory.onDone(reply, status -> {
+            if (status.raft().progress().stream()
+                    .anyMatch(peer -> peer.id() == target && peer.state().equals(REPLICATING))) {
+                reply.failed(awaitingTasks());
+            } else {
+                Objects.requireNonNull(ownWork).resumeTasks();
+                reply.failed(new Failure(
+                        Failure.Kind.TRANSFERRING, node.id(), MemberIds.nameOf(target) + " is not ready to lead"));
+            }
+        }));
+    }
+
+    /** See {@link PausableLeaderBackgroundWork#finishTasks}. */
+    public boolean finishTasks() {
+        return ownWork == null || ownWork.finishTasks();
+    }
+
+    /** Returns the failure that makes a {@link RetryingRequest} retry with a new deadline. */
+    public Failure awaitingTasks() {
+        return new Failure(Failure.Kind.CHANGE_PENDING, node.id(), Phrase.AWAITS_TASKS.words());
+    }
+
+    /** Waits for the running tasks, and then calls {@code next} with a deadline that is {@code timeoutNanos} away. */
+    private void afterTasks(long timeoutNanos, Reply<?> reply, LongConsumer next) {
+        long leader = node.view().leader();
+        if (leader != node.id() || timer.isClosed()) {
+            reply.failed(
+                    new Failure(Failure.Kind.TRANSFERRING, leader, "the leadership ended while tasks were running"));
+        } else if (finishTasks()) {
+            next.accept(clock.nanoTime() + timeoutNanos);
+        } else {
+            timer.schedule(() -> afterTasks(timeoutNanos, reply, next), TASK_POLL_NANOS);
+        }
     }
 
     /**
      * Transfers leadership to {@code target}. First pauses the leader's background work, and waits up to half an
      * election timeout for the work in progress to finish.
      */
-    public void transferTo(long target, long deadlineNanos, Reply<Long> reply) {
+    private void transferNow(long target, long deadlineNanos, Reply<Long> reply) {
         PausableLeaderBackgroundWork work = ownWork;
         if (work == null || target == node.id()) {
             node.transferLeadership(target, deadlineNanos, reply);
@@ -159,6 +230,7 @@ public record LeaderTaskContext(
                                         reply.done(leader);
                                     },
                                     failure -> {
+                                        work.resumeTasks();
                                         work.release(this);
                                         reply.failed(failure);
                                     }));

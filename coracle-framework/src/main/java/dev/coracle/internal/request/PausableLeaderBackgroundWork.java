@@ -14,4 +14,16 @@ public interface PausableLeaderBackgroundWork {
 
     /** Ends the pause that was started with the same {@code onHeld} callback. */
     void release(Runnable onHeld);
+
+    /**
+     * Stops starting tasks, and returns false while a planned transfer must wait for those that are running. Tasks
+     * resume automatically a few election timeouts after the last call, so an abandoned transfer needs no cleanup.
+     */
+    boolean finishTasks();
+
+    /** Lets tasks start again immediately, after a failed transfer. */
+    void resumeTasks();
+
+    /** Returns whether {@link #finishTasks} has recently returned false. */
+    boolean awaitsTasks();
 }

@@ -7,6 +7,7 @@ import dev.coracle.internal.records.CodecSchema;
 import dev.coracle.internal.records.LenientResultDecoder;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
+import dev.coracle.node.text.Phrase;
 import dev.coracle.raft.RawNode;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -39,6 +40,9 @@ public final class RetryingRequest<T extends @Nullable Object>
      */
     private static final int MAX_REFUSALS = 10;
 
+    /** The most by which leaders that are waiting for their tasks can postpone a request's deadline. */
+    private static final long MAX_EXTENSION_NANOS = TimeUnit.HOURS.toNanos(1);
+
     /** The failure for an error during sending. Preallocated, because the error may be an {@code OutOfMemoryError}. */
     private static final Failure SEND_FAILED = ReplyCallbackFactory.failure(
             Failure.Kind.UNKNOWN, "an error in this process interrupted the sending of the request");
@@ -52,7 +56,8 @@ public final class RetryingRequest<T extends @Nullable Object>
     private final LeaderRequestRouter route;
     private final long number;
     private volatile LeaderTask<T> task;
-    private final long deadlineNanos;
+    private final long firstDeadlineNanos;
+    private volatile long deadlineNanos;
     private final Reply<? super T> reply;
 
     /** Whether the request is waiting for a retry. Guarded by {@code this}. */
@@ -72,6 +77,11 @@ public final class RetryingRequest<T extends @Nullable Object>
     private long tryDeadlineNanos;
     private int refusals;
 
+    /** The time that was left at the first attempt. */
+    private long timeoutNanos;
+
+    private Runnable onAwaitingTasks = () -> {};
+
     /** Supplies the task to send instead if the leader cannot decode {@link #task}. Null if there is no such task. */
     private @Nullable Supplier<LeaderTask<T>> fallback;
 
@@ -89,6 +99,7 @@ public final class RetryingRequest<T extends @Nullable Object>
         this.route = route;
         this.number = route.nextAttempt();
         this.task = task;
+        this.firstDeadlineNanos = deadlineNanos;
         this.deadlineNanos = deadlineNanos;
         this.reply = reply;
         this.tryTimeoutNanos = task.hasTryTimeout() ? route.firstTryNanos() : Long.MAX_VALUE;
@@ -106,6 +117,12 @@ public final class RetryingRequest<T extends @Nullable Object>
     /** Sets the task to send instead if the leader reports that the original task has unknown fields. */
     public RetryingRequest<T> withFallback(@Nullable Supplier<LeaderTask<T>> older) {
         fallback = older;
+        return this;
+    }
+
+    /** Sets a callback for each response that says that the leader is waiting for its running tasks. */
+    public RetryingRequest<T> onAwaitingTasks(Runnable callback) {
+        onAwaitingTasks = callback;
         return this;
     }
 
@@ -136,6 +153,7 @@ public final class RetryingRequest<T extends @Nullable Object>
      * time.
      */
     void begin(long leftNanos) {
+        timeoutNanos = timeoutNanos == 0 ? leftNanos : timeoutNanos;
         boolean lastTry = tryTimeoutNanos >= leftNanos;
         tryDeadlineNanos = lastTry ? deadlineNanos : deadlineNanos - leftNanos + tryTimeoutNanos;
         if (leftNanos <= 0) {
@@ -305,6 +323,11 @@ public final class RetryingRequest<T extends @Nullable Object>
             tryTimeoutNanos = tryTimeoutNanos > Long.MAX_VALUE / 2 ? Long.MAX_VALUE : 2 * tryTimeoutNanos;
         }
         lastFailure = failure;
+        if (Phrase.AWAITS_TASKS.isIn(failure.text()) && deadlineNanos - firstDeadlineNanos < MAX_EXTENSION_NANOS) {
+            // A planned handover's timeout begins only when the leader's tasks have finished.
+            deadlineNanos = route.nanoTime() + backoffNanos + timeoutNanos;
+            onAwaitingTasks.run();
+        }
         long leftNanos = deadlineNanos - route.nanoTime();
         long delayNanos = Math.min(backoffNanos, Math.max(0, leftNanos));
         backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF_NANOS);

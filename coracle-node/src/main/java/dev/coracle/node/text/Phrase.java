@@ -70,7 +70,9 @@ public enum Phrase {
     /**
      * Occurs in the error message if a host's Coracle version is too old to support a request about replica placement.
      */
-    OLDER_HOST("runs an older Coracle");
+    OLDER_HOST("runs an older Coracle"),
+    /** Occurs in the response to a request that must be retried once a leader's running tasks have finished. */
+    AWAITS_TASKS("a leader is waiting for its running tasks");
 
     private final String words;
 

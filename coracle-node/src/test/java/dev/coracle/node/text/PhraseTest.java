@@ -27,6 +27,7 @@ class PhraseTest {
                         "IS_HOST <this is a RaftHost>",
                         "CALLER_EXPECTS <the caller expects >",
                         "HOST_KIND <a RaftHost>",
-                        "OLDER_HOST <runs an older Coracle>");
+                        "OLDER_HOST <runs an older Coracle>",
+                        "AWAITS_TASKS <a leader is waiting for its running tasks>");
     }
 }

@@ -58,6 +58,7 @@ public final class ShardTaskRunner {
     /** The term in which this replica leads, 0 if it does not lead, or {@code UNKNOWN_TERM} initially. */
     private volatile long leaderTerm = UNKNOWN_TERM;
 
+    private TaskHandoverHold handover = new TaskHandoverHold();
     private long term;
     private volatile long wakeMillis;
 
@@ -85,8 +86,23 @@ public final class ShardTaskRunner {
         synchronized (attempts) {
             if (term != newTerm) {
                 reset();
+                handover = new TaskHandoverHold();
             }
         }
+    }
+
+    /** Starts no task for the given time, and returns false while a planned handover must wait for an outcome. */
+    public boolean finishTasks(long holdNanos) {
+        synchronized (attempts) {
+            return handover.renew(environment.nanoTime(), holdNanos) >= services.handoverNanos() || attempts.isEmpty();
+        }
+    }
+
+    public void resumeTasks() {
+        synchronized (attempts) {
+            handover.resume();
+        }
+        environment.wake();
     }
 
     private void reset() {
@@ -232,6 +248,12 @@ public final class ShardTaskRunner {
                 new RunningTaskAttempt<>(row, task, type, handler, schemas, environment, limit);
         synchronized (attempts) {
             if (leaderTerm != turn.term() && leaderTerm != UNKNOWN_TERM) {
+                return false;
+            }
+            long heldNanos = handover.remainingNanos(environment.nanoTime());
+            if (heldNanos > 0) {
+                limit.withdraw(queue.requester);
+                wakeIn(TimeUnit.NANOSECONDS.toMillis(heldNanos) + 1, batch);
                 return false;
             }
             if (hasOwner && !attempts.containsKey(task.id())) {

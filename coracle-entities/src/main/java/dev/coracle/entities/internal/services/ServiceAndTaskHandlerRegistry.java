@@ -4,6 +4,7 @@ import dev.coracle.entities.EntityHost;
 import dev.coracle.entities.Task;
 import dev.coracle.entities.TaskHandler;
 import dev.coracle.entities.internal.schema.TaskDefinition;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -15,6 +16,7 @@ public final class ServiceAndTaskHandlerRegistry {
     private final Map<Task<?, ?>, TaskHandler<?, ?>> handlers = new ConcurrentHashMap<>();
     private final Map<Map.Entry<Task<?, ?>, Integer>, TaskConcurrencyLimit> limits = new ConcurrentHashMap<>();
     private volatile EntityHost.@Nullable Container container;
+    private volatile long handoverNanos = Duration.ofSeconds(20).toNanos();
 
     public <T> void add(Class<T> type, T service) {
         services.put(type, type.cast(Objects.requireNonNull(service, "service")));
@@ -22,6 +24,18 @@ public final class ServiceAndTaskHandlerRegistry {
 
     public <S, I> void add(Task<S, I> task, TaskHandler<S, I> handler) {
         handlers.put(Objects.requireNonNull(task, "task"), Objects.requireNonNull(handler, "handler"));
+    }
+
+    public void setHandoverTimeout(Duration timeout) {
+        if (timeout.isNegative() || timeout.compareTo(Duration.ofMinutes(10)) > 0) {
+            throw new IllegalArgumentException("taskHandoverTimeout: " + timeout + " must be between 0 and 10 minutes");
+        }
+        handoverNanos = timeout.toNanos();
+    }
+
+    /** Returns how long a planned handover waits for running tasks. */
+    public long handoverNanos() {
+        return handoverNanos;
     }
 
     public void setContainer(EntityHost.Container value) {

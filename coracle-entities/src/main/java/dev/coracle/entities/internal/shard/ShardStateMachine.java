@@ -66,6 +66,16 @@ public interface ShardStateMachine
     }
 
     @Override
+    default boolean finishTasks(long holdNanos) {
+        return state().tasks.finishTasks(holdNanos);
+    }
+
+    @Override
+    default void resumeTasks() {
+        state().tasks.resumeTasks();
+    }
+
+    @Override
     default int schemaChecksum() {
         return Long.hashCode(state().schemas.own.id);
     }

@@ -103,6 +103,8 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
      */
     private volatile long readyTerm;
 
+    private volatile long awaitsTasksUntilNanos;
+
     public DecidingStateMachineRunner(
             DecidingStateMachine<C, R> machine,
             MemberConfiguration<C, R, ?> settings,
@@ -120,6 +122,7 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
         this.stop = stop;
         commands = settings.commands;
         timing = proposals.timing();
+        awaitsTasksUntilNanos = timing.nanoTime();
         calls = new PendingLeaderCallQueue<>(timing, worker, settings.maxPendingBytes);
         wakeUps = new LeaderWakeUpScheduler(timing, worker);
         machine.setEnvironment(new StateMachineMemberAdapter(settings, timing::nanoTime, blockingExecutor, this::wake));
@@ -145,6 +148,27 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
     public void release(Runnable onHeld) {
         holds.remove(onHeld);
         worker.schedule(this::wake, 0);
+    }
+
+    @Override
+    public boolean finishTasks() {
+        // The hold must outlast both the backoff of a retried request and the transfer itself.
+        long holdNanos = 2 * timing.electionNanos() + TimeUnit.SECONDS.toNanos(1);
+        boolean finished = machine.finishTasks(holdNanos);
+        if (!finished) {
+            awaitsTasksUntilNanos = timing.nanoTime() + holdNanos;
+        }
+        return finished;
+    }
+
+    @Override
+    public void resumeTasks() {
+        machine.resumeTasks();
+    }
+
+    @Override
+    public boolean awaitsTasks() {
+        return awaitsTasksUntilNanos - timing.nanoTime() > 0;
     }
 
     public void onLeader(long leader, long term) {

@@ -1,6 +1,7 @@
 package dev.coracle.internal.hosts.members;
 
 import dev.coracle.World;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
@@ -150,14 +151,24 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
 
     /**
      * Transfers the leadership to the most preferred member that is able to lead. Completes {@code reply} with true if
-     * the leadership moved.
+     * the leadership moved, or if the deadline is near and the transfer is only waiting for running tasks.
      */
     void balance(long deadlineNanos, Reply<Boolean> reply) {
         LeaderTaskContext local = context.get();
         if (local == null) {
             reply.failed(node.notRunning());
-        } else {
-            new PreferredLeaderTransfer(local, route, group.leaderOrder(), deadlineNanos, reply).begin();
+            return;
         }
+        CompletableFuture<Runnable> firstOutcome = new CompletableFuture<>();
+        var unused = firstOutcome.thenAccept(Runnable::run);
+        Reply<Boolean> once = ReplyCallbackFactory.of(
+                moved -> firstOutcome.complete(() -> reply.done(moved)),
+                failure -> firstOutcome.complete(() -> reply.failed(failure)));
+        Runnable onAwaitingTasks = () -> {
+            if (deadlineNanos - local.clock().nanoTime() < 2 * LeaderTaskContext.TRANSFER_RESERVE_NANOS) {
+                once.done(true);
+            }
+        };
+        new PreferredLeaderTransfer(local, route, group.leaderOrder(), deadlineNanos, onAwaitingTasks, once).begin();
     }
 }

@@ -15,6 +15,7 @@ import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
+import dev.coracle.node.text.Phrase;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeType;
 import java.time.Duration;
@@ -162,6 +163,10 @@ final class MembershipPlanExecutor {
     }
 
     private void onFailure(LeaderTaskContext local, Failure reason) {
+        if (Phrase.AWAITS_TASKS.isIn(reason.text())) {
+            worker.schedule(() -> resume(local), timing.tickNanos());
+            return;
+        }
         failure = reason.text();
         // Back off exponentially, starting with one tick. The first failures are usually just conflicts with a
         // learner's promotion to voter.

@@ -143,8 +143,9 @@ final class PreferredLeaderTakeover {
         Reply<Boolean> reply = ReplyCallbackFactory.of(
                 moved -> worker.execute(() -> end(local, settledOrder, moved ? MAX_DECLINES : 1)),
                 failure -> worker.execute(() -> end(local, settledOrder, 0)));
-        long deadlineNanos = timing.nanoTime() + 2 * timing.electionNanos();
-        new PreferredLeaderTransfer(local, route, List.of(id), deadlineNanos, reply).begin();
+        long reserveNanos = local.ownWork() == null ? 0 : LeaderTaskContext.TRANSFER_RESERVE_NANOS;
+        long deadlineNanos = timing.nanoTime() + 2 * timing.electionNanos() + reserveNanos;
+        new PreferredLeaderTransfer(local, route, List.of(id), deadlineNanos, () -> {}, reply).begin();
     }
 
     private void end(LeaderTaskContext local, List<Long> claimedOrder, int usedTries) {

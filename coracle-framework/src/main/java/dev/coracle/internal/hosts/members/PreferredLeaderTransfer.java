@@ -19,6 +19,7 @@ import java.util.List;
  * entries within half an election timeout. Any replica of the group can start the transfer.
  *
  * @param candidates the member IDs, in order of preference
+ * @param onAwaitingTasks called repeatedly while the leader waits for its tasks, which extends the deadline
  * @param reply receives whether the leadership moved
  */
 record PreferredLeaderTransfer(
@@ -26,6 +27,7 @@ record PreferredLeaderTransfer(
         LeaderRequestRouter route,
         List<Long> candidates,
         long deadlineNanos,
+        Runnable onAwaitingTasks,
         Reply<Boolean> reply) {
     void begin() {
         // A candidate for the leadership must show that it is not lagging by catching up within a short deadline. If
@@ -84,6 +86,8 @@ record PreferredLeaderTransfer(
                 reply.failed(failure);
             }
         });
-        new RetryingRequest<>(route, new TransferLeadershipTask(id), deadlineNanos, outcome).begin();
+        new RetryingRequest<>(route, new TransferLeadershipTask(id), deadlineNanos, outcome)
+                .onAwaitingTasks(onAwaitingTasks)
+                .begin();
     }
 }

@@ -23,6 +23,7 @@ import java.util.TreeSet;
  * @param declarations the groups that the host's builder declares
  * @param zones the zones of all hosts, as far as this host knows them
  * @param failures the moves that the host has undone, shared so that all hosts plan and report consistently
+ * @param awaitingTasks the IDs of the groups whose leader is waiting for its tasks before a handover
  */
 public record HostPlacementInfo(
         long id,
@@ -35,7 +36,8 @@ public record HostPlacementInfo(
         List<GroupDeclaration> declarations,
         HostResourceReport figures,
         Map<Long, String> zones,
-        List<FailedReplicaMove> failures) {
+        List<FailedReplicaMove> failures,
+        Set<Long> awaitingTasks) {
     /**
      * Creates an instance with only the fields that an older release (commit 4d560711) sends. The other fields are
      * empty or unknown.
@@ -60,7 +62,8 @@ public record HostPlacementInfo(
                 declarations,
                 HostResourceReport.UNKNOWN,
                 Map.of(),
-                List.of());
+                List.of(),
+                Set.of());
     }
 
     public HostPlacementInfo with(Map<Long, String> knownZones, List<FailedReplicaMove> knownFailures) {
@@ -75,7 +78,8 @@ public record HostPlacementInfo(
                 declarations,
                 figures,
                 knownZones,
-                knownFailures);
+                knownFailures,
+                awaitingTasks);
     }
 
     public byte[] encode() {
@@ -86,7 +90,8 @@ public record HostPlacementInfo(
                 .ids(new TreeSet<>(stopped))
                 .list(declarations, GroupDeclaration::write);
         figures.write(out);
-        return writeZones(zones, out).list(failures, FailedReplicaMove::write).toByteArray();
+        writeZones(zones, out).list(failures, FailedReplicaMove::write);
+        return (awaitingTasks.isEmpty() ? out : out.ids(new TreeSet<>(awaitingTasks))).toByteArray();
     }
 
     public static HostPlacementInfo decode(byte[] bytes) throws MalformedException {
@@ -110,7 +115,8 @@ public record HostPlacementInfo(
                     in.list("declarations", GroupDeclaration::read),
                     in.hasMore() ? HostResourceReport.read(in) : HostResourceReport.UNKNOWN,
                     readZones(in),
-                    in.hasMore() ? in.list("failures", FailedReplicaMove::read) : List.of());
+                    in.hasMore() ? in.list("failures", FailedReplicaMove::read) : List.of(),
+                    in.hasMore() ? Set.copyOf(in.ids("awaitingTasks")) : Set.of());
         } catch (IllegalArgumentException e) {
             throw new MalformedException("declarations", String.valueOf(e.getMessage()));
         }

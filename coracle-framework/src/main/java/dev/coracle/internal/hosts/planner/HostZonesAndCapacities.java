@@ -58,6 +58,12 @@ public record HostZonesAndCapacities(
         return figuresOf(group.target()).arrivals().get(group.id());
     }
 
+    /** Returns whether the group's leader is waiting for its running tasks before a handover. */
+    public boolean awaitsTasks(GroupMetadata group) {
+        return profiles.values().stream()
+                .anyMatch(profile -> profile.awaitingTasks().contains(group.id()));
+    }
+
     List<FailedReplicaMove> failures() {
         return new TreeMap<>(profiles)
                 .values().stream()

@@ -7,6 +7,7 @@ import dev.coracle.internal.hosts.planner.HostFreeCapacityCalculator;
 import dev.coracle.internal.hosts.planner.HostPlacementInfo;
 import dev.coracle.internal.hosts.planner.HostResourceReport;
 import dev.coracle.internal.member.RaftMemberComponents;
+import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.state.ReplicaSizeTracker;
 import dev.coracle.internal.status.IncomingSnapshotProgress;
 import dev.coracle.internal.status.SerializablePlacementDetails.GroupSize;
@@ -52,12 +53,16 @@ public record HostZoneAndCapacityReporter(
         Set<Long> restoring = new HashSet<>();
         Set<Long> leading = new HashSet<>();
         Set<Long> stopped = new HashSet<>();
+        Set<Long> awaitingTasks = new HashSet<>();
         for (ReplicaLifecycleManager lifecycle : own) {
             GroupMetadata group = lifecycle.row();
             if (group != null && lifecycle.leads()) {
                 leading.add(group.id());
             } else if (group != null && lifecycle.status().whyStopped() != null) {
                 stopped.add(group.id());
+            }
+            if (group != null && awaitsTasks(lifecycle)) {
+                awaitingTasks.add(group.id());
             }
             if (group != null && group.target() == id && !votes(lifecycle)) {
                 arrivals.put(group.id(), arrival(lifecycle));
@@ -83,7 +88,8 @@ public record HostZoneAndCapacityReporter(
                 declarations,
                 new HostResourceReport(room, sizes, arrivals, restoring, awaitsVote.getAsBoolean()),
                 Map.of(),
-                List.of());
+                List.of(),
+                awaitingTasks);
     }
 
     /**
@@ -120,6 +126,12 @@ public record HostZoneAndCapacityReporter(
                             deadlineNanos,
                             ReplyCallbackFactory.of(taken -> takeSnapshots(replicas, deadlineNanos), failure -> {}));
         }
+    }
+
+    private static boolean awaitsTasks(ReplicaLifecycleManager lifecycle) {
+        RaftMemberComponents<?, ?, ?> engine = lifecycle.running();
+        LeaderTaskContext local = engine == null ? null : engine.taskContext();
+        return local != null && local.ownWork() != null && local.ownWork().awaitsTasks();
     }
 
     private static boolean votes(ReplicaLifecycleManager lifecycle) {

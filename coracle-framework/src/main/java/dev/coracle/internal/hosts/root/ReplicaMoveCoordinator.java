@@ -109,6 +109,11 @@ public final class ReplicaMoveCoordinator {
         this.isConfigured = isConfigured;
     }
 
+    /** Returns a counter that increases while a move is waiting for running tasks. */
+    long taskWaits() {
+        return moveMonitor.taskWaits();
+    }
+
     List<String> warnings() {
         return warnings;
     }

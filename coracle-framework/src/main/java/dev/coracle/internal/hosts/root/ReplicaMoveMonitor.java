@@ -80,6 +80,9 @@ final class ReplicaMoveMonitor {
     /** The failed moves, oldest first. */
     private final List<Remembered> remembered = new ArrayList<>();
 
+    /** The number of times that a move was found waiting for running tasks. */
+    private long taskWaits;
+
     ReplicaMoveMonitor(LongSupplier nanoTime, long electionNanos) {
         this.nanoTime = nanoTime;
         this.electionNanos = electionNanos;
@@ -105,6 +108,10 @@ final class ReplicaMoveMonitor {
                         && (each.host() == last.target.host() || nowNanos - each.untilNanos() >= 0));
             }
         }
+    }
+
+    synchronized long taskWaits() {
+        return taskWaits;
     }
 
     synchronized Duration ageOf(GroupMetadata group) {
@@ -136,6 +143,10 @@ final class ReplicaMoveMonitor {
             Move move = moves.get(group.id());
             if (move != null && move.target.equals(group.replicaOn(group.target()))) {
                 moving.put(group, move);
+                if (answers.awaitsTasks(group)) {
+                    taskWaits++;
+                    move.advancedNanos = nanoTime.getAsLong();
+                }
                 HostResourceReport.Arrival arrival = answers.arrivalOf(group);
                 if (arrival != null && arrival.progress() != move.progress) {
                     move.progress = arrival.progress();

@@ -125,7 +125,12 @@ public final class RootGroupMembershipPolicy extends ReservedIdMembershipPolicy 
         if (!release.ended.get()) {
             boolean last = leftNanos < 2 * LAST_TRY_NANOS;
             Failure.Kind kind = last ? Failure.Kind.REFUSED_TRANSFER : Failure.Kind.UNKNOWN;
-            local.timer().schedule(() -> release.expire(kind), last ? leftNanos / 2 : leftNanos - LAST_TRY_NANOS);
+            ReplicaMoveCoordinator mover = placement.get().mover();
+            long taskWaits = mover.taskWaits();
+            local.timer()
+                    .schedule(
+                            () -> release.expire(kind, mover.taskWaits() > taskWaits),
+                            last ? leftNanos / 2 : leftNanos - LAST_TRY_NANOS);
         }
     }
 
@@ -154,12 +159,15 @@ public final class RootGroupMembershipPolicy extends ReservedIdMembershipPolicy 
             }
         }
 
-        void expire(Failure.Kind kind) {
+        /** Fails the request. If moves were waiting for tasks, the failure tells the sender to renew its deadline. */
+        void expire(Failure.Kind kind, boolean awaitedTasks) {
+            String prefix = awaitedTasks ? Phrase.AWAITS_TASKS.words() + "; " : "";
             GroupCatalogueState state = catalogue.state();
             for (long host : hosts) {
                 List<GroupMetadata> groups = state.groupsOn(host);
                 if (!groups.isEmpty() && maybeEnd()) {
-                    reply.failed(ReplyCallbackFactory.failure(kind, stillNeeded(host, groups)));
+                    reply.failed(ReplyCallbackFactory.failure(
+                            awaitedTasks ? Failure.Kind.UNKNOWN : kind, prefix + stillNeeded(host, groups)));
                 }
             }
             run();

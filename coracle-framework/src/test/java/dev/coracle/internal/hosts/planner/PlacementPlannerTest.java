@@ -96,7 +96,8 @@ class PlacementPlannerTest {
                         List.of(),
                         figures(id),
                         zones,
-                        id == 1 ? failures : List.of())));
+                        id == 1 ? failures : List.of(),
+                        Set.of())));
         profiles.keySet().removeAll(silent);
         return new HostZonesAndCapacities(List.copyOf(zones.keySet()), profiles, zones, older);
     }
@@ -378,6 +379,12 @@ class PlacementPlannerTest {
         HostPlacementInfo profile = HostPlacementInfo.decode(replies.get(1));
         assertThat(profile.figures().room()).isEqualTo(room);
         assertThat(profile.failures()).containsExactly(new FailedReplicaMove(1, 4, "a reason", true));
+        assertThat(profile.awaitingTasks()).isEmpty();
+
+        byte[] extended =
+                HexFormat.of().parseHex(HexFormat.of().formatHex(profile.encode()) + "000000010000000000000007");
+        assertThat(HostPlacementInfo.decode(extended).awaitingTasks()).containsExactly(7L);
+        assertThat(HostPlacementInfo.decode(extended).encode()).isEqualTo(extended);
     }
 
     private static <T> void fuzz(T value, byte[] encoded, RpcClientUtils.Decoder<T> decoder) {
