@@ -196,6 +196,25 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
+     * Lets the leader permanently remove a member that no responding member has reached for the given time. By default,
+     * no member is removed automatically. Use the same values on all members, because the current leader's apply.
+     *
+     * <p>A new leader restarts the wait. The leader's {@linkplain RaftStatus#warnings warnings} say what a removal is
+     * waiting for.
+     *
+     * @param duration the time to wait, from ten election timeouts to 365 days. It should be well above the time that a
+     *     machine needs to restart
+     * @param minimumMembers how many live members must remain, at least 3. Voters count, and so do new members that have
+     *     caught up and await their promotion
+     */
+    public RaftBuilder<C, R, S> removeLostAfter(Duration duration, int minimumMembers) {
+        settings.require(minimumMembers >= 3, "minimumMembers", minimumMembers, "must be at least 3");
+        settings.removeLostAfter = Objects.requireNonNull(duration, "duration");
+        settings.minimumMembers = minimumMembers;
+        return this;
+    }
+
+    /**
      * Sets whether this member, after it {@linkplain #join joins} the cluster, remains a non-voting learner until it is
      * promoted with {@link Raft#change}. A learner replicates the log and serves reads. This setting is ignored if the
      * data directory already belongs to a member. The default is false.

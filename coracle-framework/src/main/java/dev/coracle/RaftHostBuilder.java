@@ -172,6 +172,16 @@ public final class RaftHostBuilder {
     }
 
     /**
+     * Lets the cluster permanently remove a host that has been unreachable for the given time, and rebuild its replicas
+     * on the other hosts. A removal waits while any group lacks a live majority or is getting a new replica, and while
+     * {@linkplain HostClient#pauseMoves moves are paused}. See {@link RaftBuilder#removeLostAfter}.
+     */
+    public RaftHostBuilder removeLostAfter(Duration duration, int minimumMembers) {
+        root.removeLostAfter(duration, minimumMembers);
+        return this;
+    }
+
+    /**
      * Bootstraps a new cluster from a static list of initial hosts, if the data directory is empty. Host IDs must be
      * below 2^32. See {@link RaftBuilder#members}.
      */

@@ -39,6 +39,7 @@ final class HostPropertiesMapper {
                         builder::id, builder::founders, builder::join, builder::bootstrap, builder::members),
                 group);
         set(given.replaces(), builder::replaces);
+        given.applyAutomaticRemoval(builder::removeLostAfter, group);
         set(given.ignoreCluster(), builder::ignoreCluster);
         set(given.applicationVersion(), builder::applicationVersion);
         set(given.skipEntry(), entries -> entries.forEach(builder::skipEntry));

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -35,6 +36,9 @@ import org.springframework.util.unit.DataSize;
  *     id.
  * @param bootstrap Addresses at which a member without data looks for a cluster to join, before it creates a new one.
  * @param replaces ID of a lost member that this member replaces when it joins.
+ * @param removeLostAfter Time after which an unreachable member or host is removed permanently. By default, none is
+ *     removed.
+ * @param minimumMembers Number of live members that must remain after an automatic removal. Default 3.
  * @param learner Whether to join as a learner, which receives the log and serves reads, but does not vote.
  * @param requireData Whether to refuse to start with an empty data directory, which may mean that a volume is not
  *     mounted.
@@ -97,6 +101,8 @@ record RaftProperties(
         @Nullable List<String> join,
         @Nullable List<String> bootstrap,
         @Nullable Long replaces,
+        @Nullable Duration removeLostAfter,
+        @Nullable Integer minimumMembers,
         @DefaultValue("false") boolean learner,
         @DefaultValue("false") boolean requireData,
         @Nullable String ignoreCluster,
@@ -198,6 +204,7 @@ record RaftProperties(
         applyMode(
                 new Modes(builder::id, builder::founders, builder::join, builder::bootstrap, builder::members), group);
         set(replaces, builder::replaces);
+        applyAutomaticRemoval(builder::removeLostAfter, group);
         set(ignoreCluster, builder::ignoreCluster);
         set(applicationVersion, builder::applicationVersion);
         set(effectsSince, builder::effectsSince);
@@ -315,6 +322,15 @@ record RaftProperties(
                     .accept(members.entrySet().stream()
                             .map(member -> Member.voter(member.getKey(), member.getValue()))
                             .toList());
+        }
+    }
+
+    void applyAutomaticRemoval(ObjIntConsumer<Duration> builder, ConfigurableRaftGroup group) {
+        if (removeLostAfter != null) {
+            builder.accept(removeLostAfter, minimumMembers == null ? 3 : minimumMembers);
+        } else if (minimumMembers != null) {
+            throw new IllegalArgumentException(group.nameOf("minimumMembers") + ": " + minimumMembers
+                    + " must be given with " + group.nameOf("removeLostAfter"));
         }
     }
 

@@ -211,7 +211,7 @@ class ReferenceTest {
             Row row = rowWith("option", option.longestName());
             assertThat(row.code("option")).contains(option.names());
             if (row.section().equals("Members")) {
-                assertThat(option.names())
+                assertThat(row.code("option"))
                         .contains("--" + dashed(row.code("builder").get(0)));
             }
             Matcher help = DEFAULT_IN_HELP.matcher(String.join(" ", option.description()));

@@ -78,6 +78,11 @@ public interface ProcessWideServices {
      */
     List<String> identityWarnings();
 
+    /** Returns what the automatic removal of each unresponsive member waits for. */
+    default List<String> removalWarnings() {
+        return List.of();
+    }
+
     List<String> certificateWarnings();
 
     /** Returns recommendations for the operator, which do not count as warnings. */

@@ -313,6 +313,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
                 transfers,
                 List.of(
                         context::identityWarnings,
+                        context::removalWarnings,
                         replica.skips()::warnings,
                         replica.snapshotGuard()::warnings,
                         () -> context.protocol().warnings(),

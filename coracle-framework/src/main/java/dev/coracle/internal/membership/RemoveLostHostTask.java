@@ -70,7 +70,8 @@ public record RemoveLostHostTask(long id) implements LeaderTaskWithoutResult {
                 });
     }
 
-    private void remove(ConfState current, LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
+    /** Removes the member without probing it, provided that the configuration is still {@code current}. */
+    void remove(ConfState current, LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
         if (!current.contains(id)) {
             reply.done(VoidResult.DONE);
             return;

@@ -10,6 +10,7 @@ import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.identity.MemberConnectionAdmission;
 import dev.coracle.internal.member.GroupRpcDispatcher;
 import dev.coracle.internal.membership.JoiningNodeInfo;
+import dev.coracle.internal.membership.ReachabilityProbe;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RemoteMemberIdentity;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -22,6 +23,7 @@ import java.nio.charset.StandardCharsets;
 final class ProcessWideRpcDispatcher implements CallHandler {
     private final GroupRpcDispatcher group;
     private final MemberConnectionAdmission admission;
+    private final ReachabilityProbe reachability;
     private final DataDirectoryDowngradeGuard downgradeGuard;
     private final BackupSender backups;
     private final LastBackupTimeRecorder lastBackup;
@@ -32,6 +34,7 @@ final class ProcessWideRpcDispatcher implements CallHandler {
     ProcessWideRpcDispatcher(
             GroupRpcDispatcher group,
             MemberConnectionAdmission admission,
+            ReachabilityProbe reachability,
             DataDirectoryDowngradeGuard downgradeGuard,
             BackupSender backups,
             LastBackupTimeRecorder lastBackup,
@@ -40,6 +43,7 @@ final class ProcessWideRpcDispatcher implements CallHandler {
             DataDirectory directory) {
         this.group = group;
         this.admission = admission;
+        this.reachability = reachability;
         this.downgradeGuard = downgradeGuard;
         this.backups = backups;
         this.lastBackup = lastBackup;
@@ -76,6 +80,7 @@ final class ProcessWideRpcDispatcher implements CallHandler {
                             ClusterIdentityFile.dialectText(directory.member().dialect())
                                     .getBytes(StandardCharsets.UTF_8));
                 case PRESENCE -> admission.tellPresence(responder);
+                case PROBE_MEMBERS -> reachability.handle(new ByteReader(request), responder);
                 case VERSION -> downgradeGuard.handle(new ByteReader(request), responder);
                 case CONFIRM_IDENTITY -> {
                     RemoteMemberIdentity identity = RemoteMemberIdentity.read(new ByteReader(request));

@@ -32,10 +32,12 @@ import dev.coracle.internal.member.RaftNodeStarter;
 import dev.coracle.internal.membership.AddressAnnouncer;
 import dev.coracle.internal.membership.LearnerPromoter;
 import dev.coracle.internal.membership.LogBasedMembershipProtocol;
+import dev.coracle.internal.membership.LostMemberRemover;
 import dev.coracle.internal.membership.MembershipFileWriter;
 import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.membership.MovedMemberAddressFinder;
 import dev.coracle.internal.membership.PeerAddressRediscovery;
+import dev.coracle.internal.membership.ReachabilityProbe;
 import dev.coracle.internal.membership.RootGroupMembershipProtocol;
 import dev.coracle.internal.raftify.AddressDiscovery;
 import dev.coracle.internal.raftify.MemberRemovalDetector;
@@ -45,6 +47,7 @@ import dev.coracle.internal.raftify.RaftifyLeaderRequestForwarder;
 import dev.coracle.internal.raftify.RaftifyLibraryLogFormat;
 import dev.coracle.internal.raftify.RaftifyMembershipPolicy;
 import dev.coracle.internal.raftify.RaftifyMembershipProtocol;
+import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.NewMemberCompatibilityCheck;
 import dev.coracle.internal.request.NonCoracleLeaderRequestForwarder;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
@@ -73,6 +76,7 @@ import dev.coracle.node.Transport;
 import dev.coracle.raft.RandomSource;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -106,11 +110,14 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
     private final DuplicateClusterDetector founderCheck;
     private final MembershipFileWriter recorder;
     private final RootGroupMembershipProtocol protocol;
+    private final ReachabilityProbe reachability;
     private final BackupSender backups;
     private final LastBackupTimeRecorder lastBackup;
 
     private final DeferredRaftNodeReference node;
     private final RaftMemberComponents<C, R, S> root;
+
+    private volatile @Nullable LostMemberRemover lostMembers;
 
     /** Starts a process's components and its root group. See {@link MemberStarter#start} for when this method returns. */
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> ServerProcessComponents<C, R, S> start(
@@ -140,6 +147,7 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
                 deadlineNanos = world.clock().nanoTime() + settings.startTimeoutNanos();
             }
             settings.kind = ApplicationKindCompatibility.moreSpecific(settings.kind, file.kind());
+            settings.checkAutomaticRemoval(file.dialect());
             CodecSchemaFile shape = new CodecSchemaFile(world.disk(), directory);
             shape.check(settings);
             RandomSource backoff = new SplittableRandom(world.random().nextLong())::nextInt;
@@ -245,6 +253,7 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
 
         recorder = new MembershipFileWriter(node, root.replica(), directory, contacts, lifecycle, worker, timing);
         protocol = raftify == null || forwarder == null ? nativeProtocol() : raftifyProtocol(raftify, forwarder);
+        reachability = new ReachabilityProbe(node, contacts, network, protocol::lacksVote, timing);
         backups = new BackupSender(root.backups(), world.clock(), resources.backupWorker);
         lastBackup = new LastBackupTimeRecorder(
                 directory, root.view()::members, network, resources.backupWorker, timer, timing);
@@ -357,11 +366,23 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
                         hosting::onNodeStarted)
                 .start(settings, deadlineNanos);
         versions.poll();
+        watchForLostMembers();
         if (file.kind().isEmpty()) {
             ApplicationKindRecorder.watch(replica.replayedKind(), settings.kind, node, directory, worker);
         }
         if (settings.isOnDisk()) {
             new CheckpointFormatActivator(node, replica, root.gate(), worker, timing).poll();
+        }
+    }
+
+    private void watchForLostMembers() {
+        Duration wait = settings.removeLostAfter;
+        LeaderTaskContext local = root.taskContext();
+        if (wait != null && local != null) {
+            LostMemberRemover remover =
+                    new LostMemberRemover(local, reachability, worker, timing, wait, settings.minimumMembers);
+            lostMembers = remover;
+            remover.poll();
         }
     }
 
@@ -385,7 +406,15 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
                 new PeerConnectionObserver(
                         replica, contacts, copies, versions, founderCheck, root.departure(), lifecycle, worker),
                 hosting.calls(new ProcessWideRpcDispatcher(
-                        root.calls(), admission, downgradeGuard, backups, lastBackup, worker, settings, directory)),
+                        root.calls(),
+                        admission,
+                        reachability,
+                        downgradeGuard,
+                        backups,
+                        lastBackup,
+                        worker,
+                        settings,
+                        directory)),
                 settings.isHost()
                         ? null
                         : new RaftifyGrpcRequestHandler<>(
@@ -505,6 +534,12 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
         @Override
         public NewMemberCompatibilityCheck newcomers() {
             return downgradeGuard;
+        }
+
+        @Override
+        public List<String> removalWarnings() {
+            LostMemberRemover remover = lostMembers;
+            return remover == null ? List.of() : remover.warnings();
         }
 
         @Override

@@ -43,6 +43,16 @@ public interface MembershipChangePolicy {
         return CompletableFuture.completedFuture("");
     }
 
+    /** Returns whether an operator has suspended the automatic removal of lost members. */
+    default boolean suspendsAutomaticRemoval() {
+        return false;
+    }
+
+    /** Checks whether other groups prevent the automatic removal of a member that is not in {@code responding}. The future completes with the reason, or with an empty string. */
+    default CompletableFuture<String> automaticRemovalObstacle(List<Long> responding) {
+        return CompletableFuture.completedFuture("");
+    }
+
     /** Called after a new node has joined as the replacement for an existing member. */
     default void onReplaced(long joiner, long replaced) {}
 

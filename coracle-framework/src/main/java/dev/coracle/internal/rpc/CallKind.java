@@ -115,6 +115,8 @@ public enum CallKind {
      * includes the receiver.
      */
     PRESENCE(60, Role.MEMBER, Purpose.OPERATION),
+    /** Asks which of the given members the receiver can reach. See {@code ReachabilityProbe}. */
+    PROBE_MEMBERS(61, Role.MEMBER, Purpose.OPERATION),
 
     /** Returns the {@link GroupLocations} that a host knows for the group names in the request. */
     LOCATE(70, Role.CLIENT, Purpose.OPERATION),

@@ -135,6 +135,12 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     /** Whether this member stays a learner when it joins. */
     public boolean learner;
 
+    /** How long a member must be unreachable before this leader removes it, or null to remove none. */
+    public @Nullable Duration removeLostAfter;
+
+    /** The number of live members that must remain after an automatic removal. */
+    public int minimumMembers;
+
     public long priority;
 
     public String clusterName = "default";
@@ -458,6 +464,7 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
                 true,
                 "cannot be combined with " + name("tlsFile")
                         + ", because everyone with that file has full access; roles need a certificate authority");
+        checkAutomaticRemoval(dialect);
         require(replaces == 0 || mode instanceof Mode.Join, "replaces", replaces, "must be given with " + name("join"));
         require(!learner || mode instanceof Mode.Join, "learner", true, "must be given with " + name("join"));
         if (mode instanceof Mode.Founders) {
@@ -484,6 +491,19 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
                 "maxPendingBytes",
                 maxPendingBytes,
                 "must be at least " + name("maxEntryBytes") + " " + maxEntryBytes + " plus 256");
+    }
+
+    /** Validates {@link #removeLostAfter}. A joining member learns its cluster's dialect only during startup. */
+    public void checkAutomaticRemoval(@Nullable Dialect clusterDialect) {
+        if (removeLostAfter != null) {
+            Duration shortest = tickInterval.multipliedBy(10L * electionTicks);
+            require(
+                    removeLostAfter.compareTo(shortest) >= 0 && removeLostAfter.compareTo(Duration.ofDays(365)) <= 0,
+                    "removeLostAfter",
+                    removeLostAfter,
+                    "must be between ten election timeouts (" + shortest + ") and 365 days");
+            require(clusterDialect != Dialect.RAFT_RS, "removeLostAfter", removeLostAfter, "needs the native dialect");
+        }
     }
 
     /** Returns the configured addresses at which other members may be listening. */

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Determines from the replicas' status reports whether a group can keep working without one of its voters. Voters are
  * identified by member ID, or by host ID in a hosted group.
  */
-final class QuorumAnalysis {
+public final class QuorumAnalysis {
     private final String name;
 
     /** The reports by ID, for the replicas that responded. */
@@ -34,7 +34,7 @@ final class QuorumAnalysis {
      * @param name how messages refer to the group
      * @param presumedVoters the voters to assume if no replica reports them
      */
-    QuorumAnalysis(String name, Map<Long, ReplicaReport> replicas, List<Long> presumedVoters) {
+    public QuorumAnalysis(String name, Map<Long, ReplicaReport> replicas, List<Long> presumedVoters) {
         this.name = name;
         this.replicas = replicas;
         term = replicas.values().stream()
@@ -55,6 +55,15 @@ final class QuorumAnalysis {
                         .map(ReplicaReport::lastVoters)
                         .orElse(presumedVoters);
         majority = voters.size() / 2 + 1;
+    }
+
+    public List<Long> voters() {
+        return voters;
+    }
+
+    /** Returns whether the group has a leader, and a majority of its voters keeps up with that leader. */
+    public boolean hasLiveMajority() {
+        return leader != null && count(this::keepsUp) >= majority;
     }
 
     /**

@@ -39,6 +39,7 @@ class CallKindTest {
             50 VERSION member essential
             51 REQUIRE_VERSION client
             60 PRESENCE member essential
+            61 PROBE_MEMBERS member essential
             70 LOCATE client essential
             71 HOST_STATUS administrator essential
             72 BALANCE_LEADERS administrator essential

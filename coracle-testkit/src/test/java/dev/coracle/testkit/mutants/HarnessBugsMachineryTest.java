@@ -40,6 +40,7 @@ class HarnessBugsMachineryTest {
                 StoreBugs.ALL,
                 CheckpointBugs.ALL,
                 PodBugs.ALL,
+                LostMemberBugs.ALL,
                 HostBugs.ALL,
                 EffectBugs.ALL,
                 BankBugs.ALL,

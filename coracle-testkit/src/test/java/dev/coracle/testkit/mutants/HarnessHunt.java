@@ -94,6 +94,9 @@ final class HarnessHunt {
     }
 
     private static String simulationFor(Mutant mutant) {
+        if (LostMemberBugs.ALL.contains(mutant)) {
+            return "removal";
+        }
         if (BankBugs.ALL.contains(mutant)) {
             return "bank";
         }

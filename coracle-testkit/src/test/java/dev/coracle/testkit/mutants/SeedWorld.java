@@ -1,6 +1,7 @@
 package dev.coracle.testkit.mutants;
 
 import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.LostMemberSimulation;
 import dev.coracle.testkit.Simulation;
 import dev.coracle.testkit.Violation;
 
@@ -13,6 +14,10 @@ public final class SeedWorld {
     /** Runs one seed, and returns the name of the broken invariant, or the empty string if none is broken. */
     public static String run(long seed, String kind) {
         try {
+            if (kind.equals("removal")) {
+                LostMemberSimulation.run(seed);
+                return "";
+            }
             Simulation<?, ?, ?> simulation = switch (kind) {
                 case "store" -> Simulation.ofSharedStructures();
                 case "disk" -> Simulation.ofRegistersOnDisk();
@@ -25,6 +30,8 @@ public final class SeedWorld {
             };
             simulation.run(seed);
             return "";
+        } catch (LostMemberSimulation.BrokenPromise found) {
+            return found.promise.name();
         } catch (Violation found) {
             if (found.invariant() == Invariant.SIMULATION) {
                 throw new IllegalStateException(found);

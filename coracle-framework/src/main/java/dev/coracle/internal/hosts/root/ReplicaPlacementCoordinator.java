@@ -46,6 +46,7 @@ public final class ReplicaPlacementCoordinator {
     private final Supplier<Membership> hosts;
     private final ReplacedHostRemover hostRemover;
     private final HostReplacementGuard joinGuard;
+    private final AutomaticRemovalGuard removalGuard;
     private final LeaderRequestRouter route;
     private final DeclaredGroupCreator declarers;
     private final LeaderBalancer balancer;
@@ -124,6 +125,7 @@ public final class ReplicaPlacementCoordinator {
         route = root.route();
         hostRemover = succession(id, root.settings().replaces);
         joinGuard = new HostReplacementGuard(catalogue::state, hosts, replicaSurvey, resources.timing);
+        removalGuard = new AutomaticRemovalGuard(catalogue::state, hosts, replicaSurvey);
         declarers = new DeclaredGroupCreator(
                 commands,
                 types,
@@ -220,6 +222,10 @@ public final class ReplicaPlacementCoordinator {
 
     HostReplacementGuard joinGuard() {
         return joinGuard;
+    }
+
+    AutomaticRemovalGuard removalGuard() {
+        return removalGuard;
     }
 
     private void update(HostedMembershipProtocol protocol) {

@@ -79,6 +79,16 @@ public final class RootGroupMembershipPolicy extends ReservedIdMembershipPolicy 
     }
 
     @Override
+    public boolean suspendsAutomaticRemoval() {
+        return catalogue.state().paused();
+    }
+
+    @Override
+    public CompletableFuture<String> automaticRemovalObstacle(List<Long> responding) {
+        return placement.get().removalGuard().obstacle(responding);
+    }
+
+    @Override
     public void onReplaced(long joiner, long replaced) {
         placement.get().removeWhenReleased(joiner, replaced);
     }

@@ -176,6 +176,19 @@ public abstract class MemberOptions {
             description = "Enables mutual TLS with the cluster's shared file, from `coracle tls init`.")
     private @Nullable Path tlsFile;
 
+    @Option(
+            names = "--remove-lost-after",
+            paramLabel = "DURATION",
+            converter = DurationConverter.class,
+            description = "Permanently removes a member that has been unreachable for this long; default: never.")
+    private @Nullable Duration removeLostAfter;
+
+    @Option(
+            names = "--minimum-members",
+            paramLabel = "N",
+            description = "The number of live members that must remain after an automatic removal (3 by default).")
+    private @Nullable Integer minimumMembers;
+
     /** A member's TLS certificate options. Their names match those of etcdctl and of Coracle's other commands. */
     private static final class Certificates {
         @Option(
@@ -283,6 +296,12 @@ public abstract class MemberOptions {
         if (ignoreCluster != null) {
             builder.ignoreCluster(ignoreCluster);
         }
+        if (removeLostAfter != null) {
+            builder.removeLostAfter(removeLostAfter, minimumMembers == null ? 3 : minimumMembers);
+        } else if (minimumMembers != null) {
+            throw new IllegalArgumentException(
+                    "--minimum-members: " + minimumMembers + " must be given with --remove-lost-after");
+        }
         if (replaces != null) {
             builder.replaces(replaces);
         }
@@ -350,6 +369,8 @@ public abstract class MemberOptions {
             case "bootstrap" -> "--companions";
             case "founders" -> "--founders";
             case "replaces" -> "--replaces";
+            case "removeLostAfter" -> "--remove-lost-after";
+            case "minimumMembers" -> "--minimum-members";
             case "learner" -> "--learner";
             case "members" -> "--cluster-config";
             case "dialect" -> "--dialect";

@@ -1,0 +1,49 @@
+package dev.coracle.internal.hosts.root;
+
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.local.GroupAddressBook;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.status.QuorumAnalysis;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * Checks that the hosted groups can do without the unreachable hosts. A removed host's replicas never vote again, so a
+ * group that needs one of them could only be recovered by force. Thread-safe.
+ */
+record AutomaticRemovalGuard(
+        Supplier<GroupCatalogueState> catalogue,
+        Supplier<Membership> membership,
+        ReplicaReportCollector reportCollector) {
+
+    /** Returns what an automatic removal must wait for, or the empty string. The future never fails. */
+    CompletableFuture<String> obstacle(List<Long> responding) {
+        return reportCollector.ask(responding, GroupAddressBook.TIMEOUT).thenApply(answers -> {
+            GroupCatalogueState state = catalogue.get();
+            List<Long> liveHosts =
+                    state.hosts().stream().filter(responding::contains).toList();
+            for (GroupMetadata group : state.groups().values()) {
+                String name = "the group \"" + group.name() + "\"";
+                QuorumAnalysis quorum = new QuorumAnalysis(name, answers.of(group), group.hosts());
+                if (!quorum.hasLiveMajority()) {
+                    return name + " has no live majority; start its hosts, or see `cluster groups`";
+                }
+                if (isRebuilding(group, quorum.voters(), liveHosts)) {
+                    return name + " must first get a new replica; see `cluster placement`";
+                }
+            }
+            return "";
+        });
+    }
+
+    private boolean isRebuilding(GroupMetadata group, List<Long> voters, List<Long> liveHosts) {
+        boolean receivesReplica =
+                group.hosts(false).stream().anyMatch(host -> liveHosts.contains(host) && !voters.contains(host));
+        boolean listsRemovedHost = !membership.get().table().members().keySet().containsAll(group.hosts());
+        // A group that already runs on all live hosts cannot be rebuilt before the next removal, because new hosts are
+        // not promoted while a voter is unreachable.
+        return receivesReplica || (listsRemovedHost && !voters.containsAll(liveHosts));
+    }
+}

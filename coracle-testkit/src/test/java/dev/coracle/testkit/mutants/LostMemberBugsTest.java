@@ -1,0 +1,19 @@
+package dev.coracle.testkit.mutants;
+
+import dev.coracle.contracts.mutants.MutantDetectionHints;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.TestFactory;
+
+/** Plants each of the {@link LostMemberBugs}, and runs seeds until one shows it. */
+@Tag("long")
+@Tag("background")
+class LostMemberBugsTest {
+    @TestFactory
+    Stream<DynamicTest> isFoundByItsInvariant() {
+        return LostMemberBugs.ALL.stream()
+                .filter(MutantDetectionHints::isHunted)
+                .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> StoreBugsTest.requireFound(bug)));
+    }
+}
