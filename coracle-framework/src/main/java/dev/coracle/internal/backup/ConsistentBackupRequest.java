@@ -19,16 +19,14 @@ public record ConsistentBackupRequest(Step step, long backup, String group, long
     public enum Step {
         /**
          * Takes a new snapshot of a group, and opens it for download. The response says whether the group has ever used
-         * effects (events, messages or timers). It also contains a {@link BackupHeader}, and the number of the group's
-         * latest barrier, which is a point in the log at which a backup ends. The response is empty if the host's
-         * replica is not running.
+         * effects. It also contains a {@link BackupHeader}, and the number of the group's latest barrier, which is a
+         * point in the log at which a backup ends. The response is empty if the host's replica is not running.
          */
         OPEN,
         /**
          * Makes a group advance to the backup barrier with the given number. A barrier is a numbered point in each
          * group's log, and the group's backup ends just before it. The response is the index of the last log entry that
-         * belongs to the backup. If the number is 0, this step only confirms that the group has never used effects
-         * (events, messages or timers).
+         * belongs to the backup. If the number is 0, this step only confirms that the group has never used effects.
          */
         MARK,
         /**
@@ -55,8 +53,8 @@ public record ConsistentBackupRequest(Step step, long backup, String group, long
         RESUME,
         /**
          * Waits until a group has no more undelivered messages to deleted groups. The response says whether the group
-         * has ever used effects (events, messages or timers). It also contains the number of the group's latest
-         * barrier, which is a point in the log at which a backup ends.
+         * has ever used effects. It also contains the number of the group's latest barrier, which is a point in the log
+         * at which a backup ends.
          */
         PROBE,
         /** Returns the groups and shard sets with which the group exchanges messages. */

@@ -46,8 +46,8 @@ public record ConsistentBackupSource(
 
     /**
      * Proposes a barrier entry, which marks where a backup of several groups ends in this group's log. {@code mark} is
-     * the backup's barrier number. The entry changes nothing if the group has never used events, messages or timers.
-     * Completes {@code reply} when this replica has applied the entry.
+     * the backup's barrier number. The entry changes nothing if the group has never used effects. Completes {@code
+     * reply} when this replica has applied the entry.
      */
     void mark(long mark, long deadlineNanos, Reply<Long> reply) {
         OutboxAdminTask task = new OutboxAdminTask(OutboxAdminTask.Action.MARK, "", new EffectId(0, mark, 0), control);

@@ -207,7 +207,7 @@ public final class ConsistentBackupWriter {
     /**
      * Chooses the point in each group's log at which the backup ends, and returns whether these points are consistent
      * with each other. This method advances all groups to a new, numbered barrier, and each group's backup ends just
-     * before that barrier. Groups that use no events, messages or timers need no barrier.
+     * before that barrier. Groups that use no effects need no barrier.
      */
     private boolean maybeMark() throws IOException {
         long deleted = catalogue.deleted();

@@ -10,7 +10,7 @@ import java.util.Arrays;
  * encoded, so that clients of all releases can read the response.
  *
  * @param needsCut whether a backup must be coordinated across the groups by a {@link ConsistentBackupWriter}. This is
- *     the case if the groups have effects (events, messages or timers), or may be created and deleted at run time
+ *     the case if the groups have effects, or may be created and deleted at run time
  */
 public record GroupCatalogueResponse(GroupCatalogueState catalogue, boolean needsCut) {
     /**

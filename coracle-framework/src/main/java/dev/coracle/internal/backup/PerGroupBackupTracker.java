@@ -169,9 +169,9 @@ final class PerGroupBackupTracker implements AutoCloseable {
 
     /**
      * Determines the log entry at which each group's backup ends. Each group appends a barrier entry with the number
-     * {@code mark}, and its backup ends just before that entry. A group that has never used events, messages or timers
-     * needs no barrier, and only confirms that it still has not used any. Returns false if one of this backup's
-     * snapshots has become unavailable.
+     * {@code mark}, and its backup ends just before that entry. A group that has never used effects needs no barrier,
+     * and only confirms that it still has not used any. Returns false if one of this backup's snapshots has become
+     * unavailable.
      */
     boolean maybeMark(long mark) {
         Update ending = (part, in) ->

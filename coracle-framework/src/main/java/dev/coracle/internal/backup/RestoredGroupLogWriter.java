@@ -103,7 +103,7 @@ public record RestoredGroupLogWriter(long id, GroupBackupFormat.EntrySink log) {
 
     /**
      * Appends an entry that lets a restored group publish its events without waiting for an operator. Does nothing if
-     * the group uses no events, messages or timers.
+     * the group uses no effects.
      */
     public void release(RestoredLogSummary restored, EntryId last, long clusterId)
             throws IOException, StorageException {

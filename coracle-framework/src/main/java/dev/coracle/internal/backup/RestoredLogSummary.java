@@ -31,8 +31,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param last the ID of the log's last entry, or of its snapshot if there are no entries
  * @param required the minimum version that a member must run to use the restored data
- * @param lastEvent the last emitted event that the backup covers, or null if the group uses no events, messages or
- *     timers
+ * @param lastEvent the last emitted event that the backup covers, or null if the group uses no effects
  */
 public record RestoredLogSummary(
         EntryId last,

@@ -40,7 +40,7 @@ public enum ProtocolErrorPhrase {
     /**
      * The leader has refused a member because their state machines seem to differ: one is on disk and the other is on
      * the heap. Sent by the older release built from commit 86047c16. That release can be mistaken, because it assumes
-     * an on-disk state machine for every member whose data format version is above 3.
+     * an on-disk state machine for every member whose format level is above 3.
      */
     MACHINE_ON_HEAP("has its state machine on the heap"),
 

@@ -12,9 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Incrementally parses a snapshot's manifest, which is the part of a snapshot stream that precedes a checkpoint's
- * files. The manifest consists of the snapshot header, an optional section with pending effects (events, messages and
- * timers), and the {@link CheckpointFileList}. The effects section is skipped rather than buffered, because it may be
- * large.
+ * files. The manifest consists of the snapshot header, an optional section with pending effects, and the {@link
+ * CheckpointFileList}. The effects section is skipped rather than buffered, because it may be large.
  *
  * <p>Input may arrive in chunks of any size. If the snapshot is not a checkpoint, parsing stops after the header's
  * version number.
@@ -34,8 +33,8 @@ final class CheckpointManifest {
     private @Nullable CheckpointFileList files;
 
     /**
-     * The offset of the section with pending side effects (events, messages and timers), which directly follows the
-     * snapshot header, or -1 if the snapshot has no such section.
+     * The offset of the section with pending effects, which directly follows the snapshot header, or -1 if the snapshot
+     * has no such section.
      */
     private int effectsAt = -1;
 
@@ -123,10 +122,7 @@ final class CheckpointManifest {
         return effectsAt >= 0;
     }
 
-    /**
-     * Returns the bytes of the snapshot's header and file list, without the section of pending events, messages and
-     * timers.
-     */
+    /** Returns the bytes of the snapshot's header and file list, without the section of pending effects. */
     byte[] bytes() {
         return bytes.toByteArray();
     }

@@ -77,8 +77,8 @@ public record ClusterIdentityFile(
         public static final Founding NONE = of(0);
 
         /**
-         * Returns the bootstrap record for a cluster file that stores the number of initial members, but not the data
-         * format version. Only releases with format version 8 wrote such files, so that version is assumed.
+         * Returns the bootstrap record for a cluster file that stores the number of initial members, but not the format
+         * level. Only releases with format version 8 wrote such files, so that version is assumed.
          */
         public static Founding of(int founders) {
             return new Founding(founders, CompatibilityVersion.RECORDED_EFFECTS.level());
@@ -116,9 +116,9 @@ public record ClusterIdentityFile(
     private static final String TEMPORARY = NAME + ".tmp";
 
     /**
-     * The newest version of the cluster file's format. The version that is written depends on the minimum data format
-     * version (level) that the data directory requires. Releases and tools that are too old for the directory then
-     * reject the file's version, instead of misreading the directory.
+     * The newest version of the cluster file's format. The version that is written depends on the minimum level that
+     * the data directory requires. Releases and tools that are too old for the directory then reject the file's
+     * version, instead of misreading the directory.
      *
      * <p>File version 2 is written for level 3, version 3 for checkpoints, version 4 for level 5 (which adds the key
      * {@code on-disk}), version 5 for levels 6 and 7, and versions 6 to 8 for levels 8 to 10.

@@ -15,10 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file {@code effects-agreed}. It stores the range of log indexes for which this member's effects (events, messages
- * and timers) matched the checksums that the leader wrote to the log. The range is followed by 12 bytes that only data
- * format version 8 uses, and by a CRC-32C. The CRC also covers {@code owner}, so a file that an earlier member left in
- * the directory is treated as empty.
+ * The file {@code effects-agreed}. It stores the range of log indexes for which this member's effects matched the
+ * checksums that the leader wrote to the log. The range is followed by 12 bytes that only level 8 uses, and by a
+ * CRC-32C. The CRC also covers {@code owner}, so a file that an earlier member left in the directory is treated as
+ * empty.
  *
  * <p>A running member syncs the file only when creating it, so a power failure can shorten the stored range. A mismatch
  * in the lost part of the range then no longer prevents startup. Instead, the member runs but carries out no effects.

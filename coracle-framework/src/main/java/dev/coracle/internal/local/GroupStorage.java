@@ -55,8 +55,8 @@ public interface GroupStorage {
     void keepLockedUntil(CompletableFuture<?> released);
 
     /**
-     * Returns the persistent record of the log entries whose effects (events, messages and timers) this member has
-     * verified against the checksums in the log.
+     * Returns the persistent record of the log entries whose effects this member has verified against the checksums in
+     * the log.
      */
     ChecksumVerificationProgressFile agreements();
 

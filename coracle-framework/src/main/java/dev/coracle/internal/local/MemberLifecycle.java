@@ -51,8 +51,8 @@ public final class MemberLifecycle {
 
     /**
      * Returns whether the member has stopped with a failure that corrupt files could have caused. Returns false if the
-     * member was closed normally, if a command threw an exception, or if the application produced different side
-     * effects (events, messages and timers) than the log records.
+     * member was closed normally, if a command threw an exception, or if the application produced different effects
+     * than the log records.
      */
     public boolean suspectsFiles() {
         StopReason reason = stopReason.get();
@@ -63,8 +63,8 @@ public final class MemberLifecycle {
     }
 
     /**
-     * Returns whether the member has stopped because its application produced different side effects (events, messages
-     * and timers) for a command than those recorded in the log.
+     * Returns whether the member has stopped because its application produced different effects for a command than
+     * those recorded in the log.
      */
     public boolean contradictsLog() {
         StopReason reason = stopReason.get();

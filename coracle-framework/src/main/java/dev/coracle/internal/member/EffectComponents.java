@@ -51,8 +51,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assembles the leader-side components that carry out one group's effects (events, timers and messages). A group that
- * uses no effects starts no thread for them.
+ * Assembles the leader-side components that carry out one group's effects. A group that uses no effects starts no
+ * thread for them.
  */
 public final class EffectComponents implements AutoCloseable {
     final OutboxBackpressureGate admission;
@@ -245,8 +245,8 @@ public final class EffectComponents implements AutoCloseable {
     }
 
     /**
-     * Returns whether this member has stopped carrying out effects (events, messages and timers) because its
-     * application produced different effects than the log records.
+     * Returns whether this member has stopped carrying out effects because its application produced different effects
+     * than the log records.
      */
     public boolean areWithheld() {
         return mismatches.withholdsEffects();

@@ -38,8 +38,7 @@ public final class RaftNodeStarter {
     private final ResettableStateMachine<?, ?> machine;
     /**
      * Returns true once the startup check of the state machine has finished. The check verifies that replaying the log
-     * produces the same events, messages and timers as were recorded earlier. The member's start is not complete until
-     * then.
+     * produces the same effects as were recorded earlier. The member's start is not complete until then.
      */
     private final BooleanSupplier fitsLog;
 

@@ -4,8 +4,8 @@ package dev.coracle.internal.settings;
  * The requirements that must be met before a command is appended to the log.
  *
  * @param version the minimum version that all members must have
- * @param room whether the command is admitted only if there is free memory for the events, messages and timers that it
- *     may add. False if the application declares that the command adds none
+ * @param room whether the command is admitted only if there is free memory for the effects that it may add. False if
+ *     the application declares that the command adds none
  */
 public record CommandAppendPreconditions(CompatibilityVersion version, boolean room) {
     public static final CommandAppendPreconditions USUAL =

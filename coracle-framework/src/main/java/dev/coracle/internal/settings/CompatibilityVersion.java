@@ -23,24 +23,21 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     public static final CompatibilityVersion NONE = new CompatibilityVersion(0, 0);
 
     /**
-     * The first format level (data format version), used by the release built from commit 7b47f5f. Members at this
-     * level do not support status requests.
+     * The first level, used by the release built from commit 7b47f5f. Members at this level do not support status
+     * requests.
      */
     public static final int FIRST_LEVEL = 1;
 
-    /** The second format level (data format version), used by the release built from commit 50d68251. */
+    /** The second level, used by the release built from commit 50d68251. */
     public static final int SECOND_LEVEL = 2;
 
     /**
-     * The first format level (data format version) at which members report their version to each other. It is also the
-     * lowest level that a cluster can require, because a requirement cannot be enforced without those reports.
+     * The first level at which members report their version to each other. It is also the lowest level that a cluster
+     * can require, because a requirement cannot be enforced without those reports.
      */
     public static final int STATED_LEVEL = 3;
 
-    /**
-     * The first data format version (format level) in which an encoded version has a separate flag for disk-based state
-     * machines.
-     */
+    /** The first level in which an encoded version has a separate flag for disk-based state machines. */
     public static final int FLAGGED_LEVEL = 5;
 
     /** The newest version of the data and wire formats (the format level) that this release supports. */
@@ -55,21 +52,21 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     /** The minimum version that can read checkpoints (snapshots made of files). */
     public static final CompatibilityVersion CHECKPOINTS = new CompatibilityVersion(STATED_LEVEL, true, 0);
 
-    /** The minimum version that supports effects (outgoing events, messages and timers) and idempotency keys. */
+    /** The minimum version that supports effects and idempotency keys. */
     public static final CompatibilityVersion EFFECTS = new CompatibilityVersion(6, false, 0);
 
     /** The minimum version for running a group on only some of the hosts. */
     public static final CompatibilityVersion PLACEMENT = new CompatibilityVersion(7, false, 0);
 
     /**
-     * The minimum version that logs digests of a group's events, messages and timers. The digests reveal changes in the
-     * application's behavior.
+     * The minimum version that logs digests of a group's effects. The digests reveal changes in the application's
+     * behavior.
      */
     public static final CompatibilityVersion RECORDED_EFFECTS = new CompatibilityVersion(8, false, 0);
 
     /**
-     * The minimum version at which each command's events, messages and timers are sorted before their checksum is
-     * computed. The entities module also needs this version to store each value together with its schema ID.
+     * The minimum version at which each command's effects are sorted before their checksum is computed. The entities
+     * module also needs this version to store each value together with its schema ID.
      */
     public static final CompatibilityVersion NORMALIZED_EFFECTS = new CompatibilityVersion(9, false, 0);
 
@@ -85,9 +82,9 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     }
 
     /**
-     * Creates a version from the older encoding, which has a single number instead of a data format version and an
-     * {@code onDisk} flag. The number 4 means format version 3 with a disk-based state machine. Any other number is the
-     * format version itself, with a state machine on the heap.
+     * Creates a version from the older encoding, which has a single number instead of a format level and an {@code
+     * onDisk} flag. The number 4 means format version 3 with a disk-based state machine. Any other number is the format
+     * version itself, with a state machine on the heap.
      */
     public CompatibilityVersion(int number, int application) {
         this(number == STATED_ON_DISK ? STATED_LEVEL : number, number == STATED_ON_DISK, application);
@@ -133,26 +130,25 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     }
 
     /**
-     * Returns whether {@link #write} encodes {@code onDisk} as a separate byte, which it does from data format version
-     * 5 on. The old release built from commit 86047c16 cannot read that encoding.
+     * Returns whether {@link #write} encodes {@code onDisk} as a separate byte, which it does from level 5 on. The old
+     * release built from commit 86047c16 cannot read that encoding.
      */
     public boolean isFlagged() {
         return level >= FLAGGED_LEVEL;
     }
 
     /**
-     * Returns the number that {@link #write} stores for the data format version (the level). This is normally the level
-     * itself. Below level 5 the encoding has no separate {@code onDisk} flag, so a disk-based state machine is stored
-     * as the number 4.
+     * Returns the number that {@link #write} stores for the level. This is normally the level itself. Below level 5 the
+     * encoding has no separate {@code onDisk} flag, so a disk-based state machine is stored as the number 4.
      */
     public int number() {
         return onDisk && !isFlagged() ? STATED_ON_DISK : level;
     }
 
     /**
-     * Returns the data format version (the level) in the encoding of the old release built from commit 86047c16. That
-     * release knows only levels 1 to 3, and uses 4 to mean a disk-based state machine. The result is therefore 4 if
-     * {@code onDisk} is true, and otherwise the level capped at 3.
+     * Returns the level in the encoding of the old release built from commit 86047c16. That release knows only levels 1
+     * to 3, and uses 4 to mean a disk-based state machine. The result is therefore 4 if {@code onDisk} is true, and
+     * otherwise the level capped at 3.
      */
     public int statedNumber() {
         return onDisk ? STATED_ON_DISK : Math.min(level, STATED_LEVEL);
@@ -185,17 +181,17 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     }
 
     /**
-     * Writes the actual data format version and the {@code onDisk} flag, which {@link #writeStated} cannot fully
-     * express. The old release built from commit 86047c16 does not know these fields. They must therefore follow all
-     * fields that it reads, so that it ignores them as trailing data.
+     * Writes the actual format level and the {@code onDisk} flag, which {@link #writeStated} cannot fully express. The
+     * old release built from commit 86047c16 does not know these fields. They must therefore follow all fields that it
+     * reads, so that it ignores them as trailing data.
      */
     public ByteWriter writeLevel(ByteWriter out) {
         return out.int32(level).int8(onDisk ? 1 : 0);
     }
 
     /**
-     * Reads the data format version and the flag for state on disk, and returns this version updated with them. Returns this version
-     * unchanged if the sender omitted those fields.
+     * Reads the format level and the flag for state on disk, and returns this version updated with them. Returns this
+     * version unchanged if the sender omitted those fields.
      */
     public CompatibilityVersion readLevel(ByteReader in) throws MalformedException {
         if (!in.hasMore()) {

@@ -45,9 +45,6 @@ public interface GroupResourceBudgets {
     /** Opens the group's share of the memory budget for the application's pending requests. */
     ByteBudget.Share openPending(long largestRequestBytes);
 
-    /**
-     * Opens the group's share of a memory budget for pending side effects (events, messages and timers) or idempotency
-     * keys.
-     */
+    /** Opens the group's share of a memory budget for pending effects or idempotency keys. */
     ByteBudget.Share openEffects(EffectBudget budget);
 }

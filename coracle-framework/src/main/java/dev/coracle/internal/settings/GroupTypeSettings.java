@@ -38,7 +38,7 @@ public record GroupTypeSettings<C, R extends @Nullable Object, S extends StateMa
 
     /**
      * Returns a copy of these settings with the {@code addsNoEffects} predicate of {@code declared}, the host's own
-     * declaration of this group type. That predicate identifies the commands that add no events, messages or timers.
+     * declaration of this group type. That predicate identifies the commands that add no effects.
      *
      * <p>The copy is for a client that runs inside a host. Such a client must use the host's predicate, because the
      * leader may accept its commands without checking them again.

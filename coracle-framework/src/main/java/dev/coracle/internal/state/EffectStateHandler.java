@@ -10,8 +10,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The interface through which a {@link ReplicatedState} applies, snapshots and restores its replicated effects (events, timers
- * and messages). Methods are called on the applier thread unless stated otherwise.
+ * The interface through which a {@link ReplicatedState} applies, snapshots and restores its replicated effects. Methods
+ * are called on the applier thread unless stated otherwise.
  */
 public interface EffectStateHandler<C, R extends @Nullable Object> {
     /**
@@ -32,8 +32,8 @@ public interface EffectStateHandler<C, R extends @Nullable Object> {
     }
 
     /**
-     * Signals that the member's state machine is incompatible with the side effects (events, messages and timers)
-     * recorded in its log. The message tells the operator what to do.
+     * Signals that the member's state machine is incompatible with the effects recorded in its log. The message tells
+     * the operator what to do.
      */
     final class MismatchException extends RuntimeException {
         private static final long serialVersionUID = 1L;
@@ -58,15 +58,12 @@ public interface EffectStateHandler<C, R extends @Nullable Object> {
      */
     void beforeCommand(EntryInfo entry);
 
-    /**
-     * Applies a command to the state machine, and records the command's side effects (events, messages and timers) if
-     * it returns normally.
-     */
+    /** Applies a command to the state machine, and records the command's effects if it returns normally. */
     R run(StateMachine<C, R> machine, C command, EntryInfo entry);
 
     /**
-     * Applies a log entry that manages the group's side effects (events, messages and timers) rather than holding an
-     * application command. Returns the result for the entry's proposer.
+     * Applies a log entry that manages the group's effects rather than holding an application command. Returns the
+     * result for the entry's proposer.
      *
      * @param data the payload of the entry's {@link EntryEnvelope.OfEffects} envelope
      */
@@ -74,20 +71,20 @@ public interface EffectStateHandler<C, R extends @Nullable Object> {
     Object apply(EntryInfo entry, byte[] data, Commands<R> commands);
 
     /**
-     * Returns whether the group's events, timers and messages can be captured for a snapshot now. If they cannot, the
-     * snapshot is postponed. Thread-safe.
+     * Returns whether the group's effects can be captured for a snapshot now. If they cannot, the snapshot is
+     * postponed. Thread-safe.
      */
     boolean mayPin();
 
     /**
-     * Captures the current effects (events, timers and messages) for a snapshot, or returns null if the group has never
-     * used effects. The returned state writes itself as a {@link ChunkedSnapshotSection}, and does not need to be closed.
+     * Captures the current effects for a snapshot, or returns null if the group has never used effects. The returned
+     * state writes itself as a {@link ChunkedSnapshotSection}, and does not need to be closed.
      */
     StateMachine.@Nullable PinnedState pin();
 
     /**
-     * Replaces the group's effects (events, timers and messages) with the ones stored in a snapshot. {@code data} is
-     * null if the snapshot contains no effects.
+     * Replaces the group's effects with the ones stored in a snapshot. {@code data} is null if the snapshot contains no
+     * effects.
      */
     void restore(@Nullable InputStream data) throws IOException;
 }

@@ -24,8 +24,8 @@ public sealed interface EntryEnvelope {
     int IN_SESSION = 3;
 
     /**
-     * The first byte of an entry that concerns effects (events, messages and timers) or idempotency keys. Applying such
-     * an entry raises the minimum version of the group's members to {@link OfEffects#needed}.
+     * The first byte of an entry that concerns effects or idempotency keys. Applying such an entry raises the minimum
+     * version of the group's members to {@link OfEffects#needed}.
      */
     int EFFECTS = 4;
 
@@ -182,9 +182,9 @@ public sealed interface EntryEnvelope {
     }
 
     /**
-     * An entry that raises the minimum version that every member must run. If the required data format version (format
-     * level) is at least 5, the entry has type code 6, and contains a flag for disk-based state machines. For lower
-     * format levels, it has type code 5 and no such flag.
+     * An entry that raises the minimum version that every member must run. If the required level is at least 5, the
+     * entry has type code 6, and contains a flag for disk-based state machines. For lower format levels, it has type
+     * code 5 and no such flag.
      */
     record RequireVersion(CompatibilityVersion version) implements EntryEnvelope {
         public byte[] encode() {

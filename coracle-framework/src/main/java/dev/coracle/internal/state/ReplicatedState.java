@@ -535,8 +535,8 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
     }
 
     /**
-     * Captures the data that a verification compares between members: the state machine's state and the pending side
-     * effects (events, messages and timers). Returns empty if the state machine provides no such data.
+     * Captures the data that a verification compares between members: the state machine's state and the pending
+     * effects. Returns empty if the state machine provides no such data.
      */
     public Optional<StateMachine.PinnedState> pinDigest() {
         StateMachine.PinnedState pending = effects.pin();

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param sessions the client sessions
  * @param hash the rolling hash of the applied entries, or null if the snapshot has none
  * @param checkpoint whether a list of files follows instead of a state written by the application
- * @param effects whether the group's effects (events, messages and timers) come between the header and the state
+ * @param effects whether the group's effects come between the header and the state
  */
 public record SnapshotHeader(
         MemberTable table,
@@ -49,15 +49,13 @@ public record SnapshotHeader(
 
     private static final int MAX_BYTES = 64 << 20;
 
-    /**
-     * Creates the header of a snapshot that has no side effects (events, messages and timers) and is not a checkpoint.
-     */
+    /** Creates the header of a snapshot that has no effects and is not a checkpoint. */
     public SnapshotHeader(
             MemberTable table, ClientSessionTable.Pinned sessions, AppliedEntryHashChain.@Nullable Point hash) {
         this(table, sessions, hash, false);
     }
 
-    /** Creates the header of a snapshot that has no side effects (events, messages and timers). */
+    /** Creates the header of a snapshot that has no effects. */
     public SnapshotHeader(
             MemberTable table,
             ClientSessionTable.Pinned sessions,
@@ -77,8 +75,8 @@ public record SnapshotHeader(
     }
 
     /**
-     * Returns whether a snapshot has a section with the group's events, messages and timers. The snapshot must be a
-     * checkpoint of a disk-based state machine. The argument is its first {@link #PREFIX_BYTES} bytes.
+     * Returns whether a snapshot has a section with the group's effects. The snapshot must be a checkpoint of a
+     * disk-based state machine. The argument is its first {@link #PREFIX_BYTES} bytes.
      */
     public static boolean hasEffects(byte[] prefix) {
         return ByteBuffer.wrap(prefix).getInt(Long.BYTES) >= EFFECTS_VERSION;
@@ -145,8 +143,8 @@ public record SnapshotHeader(
     }
 
     /**
-     * Reads a snapshot's header. Afterwards, the stream is positioned at the section with the group's events, messages
-     * and timers. If there is no such section, it is positioned at the application's state.
+     * Reads a snapshot's header. Afterwards, the stream is positioned at the section with the group's effects. If there
+     * is no such section, it is positioned at the application's state.
      */
     public static SnapshotHeader read(InputStream in) throws IOException {
         DataInputStream data = new DataInputStream(in);

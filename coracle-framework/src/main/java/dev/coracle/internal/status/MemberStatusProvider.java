@@ -40,8 +40,8 @@ public final class MemberStatusProvider {
     private final BooleanSupplier lacksVote;
 
     /**
-     * Supplies the reason why the member is not ready because of its effects (outgoing events, messages and timers), or
-     * the empty string if there is no such reason.
+     * Supplies the reason why the member is not ready because of its effects, or the empty string if there is no such
+     * reason.
      */
     private final Supplier<String> effectsReason;
 

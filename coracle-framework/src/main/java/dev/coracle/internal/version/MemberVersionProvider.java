@@ -31,10 +31,10 @@ public interface MemberVersionProvider {
     OptionalLong anyOnHeap();
 
     /**
-     * Runs {@code send}, unless a member is known to run a version older than {@code needed}, in which case
-     * {@code reply} fails. This check is used for the earliest data format versions, which cannot be recorded in the
-     * log as the cluster's minimum. For compatibility with earlier releases, a member whose version is unknown does not
-     * block the command.
+     * Runs {@code send}, unless a member is known to run a version older than {@code needed}, in which case {@code
+     * reply} fails. This check is used for the earliest format levels, which cannot be recorded in the log as the
+     * cluster's minimum. For compatibility with earlier releases, a member whose version is unknown does not block the
+     * command.
      */
     void unlessAnyIsOlder(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable send);
 

@@ -120,9 +120,9 @@ public final class MemberVersionRpc {
     }
 
     /**
-     * Determines the data format version (format level) of a node whose release predates the version call. Such a node
-     * has level 1 or 2. This method sends it an {@code IDENTIFY_JOINER} call, which only level 2 supports. The node has
-     * level 1 if it refuses the call as unknown, and level 2 if it gives any other response.
+     * Determines the level of a node whose release predates the version call. Such a node has level 1 or 2. This method
+     * sends it an {@code IDENTIFY_JOINER} call, which only level 2 supports. The node has level 1 if it refuses the
+     * call as unknown, and level 2 if it gives any other response.
      */
     private CompletableFuture<Answer> askReleased(String address) {
         return send(address, CallKind.IDENTIFY_JOINER, new byte[0], ATTEMPTS).handle((reply, error) -> {

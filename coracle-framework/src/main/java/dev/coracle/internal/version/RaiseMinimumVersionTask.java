@@ -28,8 +28,7 @@ public record RaiseMinimumVersionTask(CompatibilityVersion version, Leader leade
     };
 
     /**
-     * Creates the task for an operator's request. A value of 0 leaves the data format version (format level) or the
-     * application version unchanged.
+     * Creates the task for an operator's request. A value of 0 leaves the level or the application version unchanged.
      */
     public static RaiseMinimumVersionTask ofOperator(int level, int application) {
         if (level != 0 && (level < CompatibilityVersion.FLAGGED_LEVEL || level > CompatibilityVersion.LEVEL)) {
@@ -67,8 +66,8 @@ public record RaiseMinimumVersionTask(CompatibilityVersion version, Leader leade
 
     public static RaiseMinimumVersionTask read(ByteReader in, Leader leader) throws MalformedException {
         CompatibilityVersion version = CompatibilityVersion.read(in);
-        // Reject a data format version below STATED_LEVEL, the lowest that a cluster can require. A lower requirement
-        // would admit older members, which would then stop because they cannot decode the log entry that records the
+        // Reject a format level below STATED_LEVEL, the lowest that a cluster can require. A lower requirement would
+        // admit older members, which would then stop because they cannot decode the log entry that records the
         // requirement.
         ByteReader.require(
                 version.level() >= CompatibilityVersion.STATED_LEVEL,

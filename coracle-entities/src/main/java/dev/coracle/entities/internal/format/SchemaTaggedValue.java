@@ -14,10 +14,10 @@ import java.util.Arrays;
  * the schema's 4-byte length and the schema itself.
  *
  * <p>The only untagged encoding that starts with a zero byte is that of {@code null}, which is one byte long. Releases
- * that do not know tags (before data format version 9) therefore reject a tagged value instead of misreading it.
+ * that do not know tags (before level 9) therefore reject a tagged value instead of misreading it.
  */
 public record SchemaTaggedValue(byte[] bytes) {
-    /** The data format version (format level) that added schema tags to stored values and messages. */
+    /** The level that added schema tags to stored values and messages. */
     public static final int LEVEL = 9;
 
     /** The size of a tag that has a schema ID but no inline schema. */

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param counts the row counts that the shard's status reports
  * @param suspicions the paused command classes, each listed at most once
  * @param fence whether the shard is frozen, and the state of its last import. Null if the shard is not frozen and has
- *     had no import, which is always the case before data format version 9
+ *     had no import, which is always the case before level 9
  */
 public record ShardCountersAndCursors(
         long lastId,
@@ -116,7 +116,7 @@ public record ShardCountersAndCursors(
 
     /**
      * The task counts for one task type, excluding tasks that are set aside (parked). These counts are stored only from
-     * data format version 9 on.
+     * level 9 on.
      *
      * @param retrying the number of queued tasks that have failed at least once
      */

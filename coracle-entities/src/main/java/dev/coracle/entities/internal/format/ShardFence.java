@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Records whether a shard is frozen (its writes are paused), and the state of its last import. A shard runs no commands
- * while it is frozen or an import is unfinished. This record is stored only from data format version 9 on.
+ * while it is frozen or an import is unfinished. This record is stored only from level 9 on.
  */
 public record ShardFence(@Nullable Freeze freeze, @Nullable Import lastImport) {
     public static final ShardFence NONE = new ShardFence(null, null);

@@ -78,8 +78,7 @@ final class EntityCallRunner {
 
     /**
      * Runs a command, unless an outcome is already stored for its idempotency key, in which case that outcome is
-     * returned. Returns null if the shard has no capacity for the events, messages and timers that the command
-     * produces.
+     * returned. Returns null if the shard has no capacity for the effects that the command produces.
      */
     private @Nullable ShardResponse answer(ShardRequest.Call call) {
         String requestKey = call.requestKey();

@@ -25,8 +25,8 @@ final class TimerAndMessageQueue {
 
     /**
      * The interval at which a paused timer or message is polled, to see whether it may run again. Polling is used only
-     * while the cluster's data format version (format level) is below 9. In such a cluster, the next leader may run an
-     * older release that cannot resume paused work.
+     * while the cluster's level is below 9. In such a cluster, the next leader may run an older release that cannot
+     * resume paused work.
      */
     private static final long RECHECK_MILLIS = 60_000;
 

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A test stub for the environment in which a shard processes one batch of requests. In this stub, the shard always
- * stays the leader and has unlimited capacity. Its events, messages and timers are never suspended.
+ * stays the leader and has unlimited capacity. Its effects are never suspended.
  */
 public class TestShardBatchContext implements DecidingStateMachine.Turn<ShardRequest, ShardResponse> {
     /** A call that stores its response for the test to read. */

@@ -22,8 +22,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Resolves a digest mismatch. A mismatch means that the effects (events, messages and timers) that this member computed
- * differ from the digests that a leader wrote to the log.
+ * Resolves a digest mismatch. A mismatch means that the effects that this member computed differ from the digests that
+ * a leader wrote to the log.
  *
  * <p>While there is a mismatch, this class asks the voters once per election timeout whether their effects match the
  * digests. If this member is the leader, it transfers the leadership to a voter whose effects match. If no voter's
@@ -34,8 +34,8 @@ import java.util.function.Supplier;
  */
 public final class ChecksumMismatchResolver {
     /**
-     * The text with which a member explains that it is not ready because of a digest mismatch: the events, messages or
-     * timers that it computed differ from the digests in the log.
+     * The text with which a member explains that it is not ready because of a digest mismatch: the effects that it
+     * computed differ from the digests in the log.
      */
     public static final String UNREADY =
             "its effects differ from those in the log; deploy the application version of the other members, or replace it";
@@ -47,17 +47,17 @@ public final class ChecksumMismatchResolver {
     private static final int POLLS_PER_OFFER = 4;
 
     /**
-     * A voter's response to the {@link CallKind#AGREEMENT} request. That request asks whether the effects (events,
-     * messages and timers) that the voter computed match the digests in the log.
+     * A voter's response to the {@link CallKind#AGREEMENT} request. That request asks whether the effects that the
+     * voter computed match the digests in the log.
      *
      * @param agreesAfter the log index after which the voter's effects match all digests
      * @param withholds whether the voter currently has an unresolved mismatch
      */
     record Answer(long agreesAfter, boolean withholds) {
         /**
-         * Encodes this response. For compatibility with older members (data format version 8), the encoding also has an
-         * application version and an uptime. The uptime is always sent as 0, because a higher value could make such an
-         * older member stop itself.
+         * Encodes this response. For compatibility with older members (level 8), the encoding also has an application
+         * version and an uptime. The uptime is always sent as 0, because a higher value could make such an older member
+         * stop itself.
          */
         byte[] encode(int applicationVersion) {
             return new ByteWriter()
@@ -75,7 +75,7 @@ public final class ChecksumMismatchResolver {
     }
 
     /**
-     * One round of asking the voters whether their effects (events, messages and timers) match the digests in the log.
+     * One round of asking the voters whether their effects match the digests in the log.
      *
      * @param participants the IDs of the voters, and of this member even if it is a learner
      * @param differing the IDs of the participants whose effects are known not to match the digests
@@ -91,9 +91,8 @@ public final class ChecksumMismatchResolver {
     private final Runnable onAccepted;
 
     /**
-     * Whether most voters, like this member, have computed events, messages or timers that do not match the checksums
-     * in the log. If so, the leader that wrote the checksums is probably at fault, and this member keeps reporting that
-     * it is ready.
+     * Whether most voters, like this member, have computed effects that do not match the checksums in the log. If so,
+     * the leader that wrote the checksums is probably at fault, and this member keeps reporting that it is ready.
      */
     private volatile boolean majorityDiffers;
 
@@ -118,7 +117,7 @@ public final class ChecksumMismatchResolver {
 
     /**
      * Returns this member's encoded response to a {@link CallKind#AGREEMENT} request. The response says whether the
-     * events, messages and timers that this member computed match the digests in the log.
+     * effects that this member computed match the digests in the log.
      */
     public byte[] answer() {
         Mismatch mismatch = detector.mismatch();
@@ -136,8 +135,8 @@ public final class ChecksumMismatchResolver {
     }
 
     /**
-     * Returns whether this member's promotion to voter must wait because its effects (events, messages and timers)
-     * differ from the digests in the log. The promotion could otherwise replace a voter whose effects match.
+     * Returns whether this member's promotion to voter must wait because its effects differ from the digests in the
+     * log. The promotion could otherwise replace a voter whose effects match.
      */
     public boolean delaysPromotion() {
         return isUnready()
@@ -149,8 +148,8 @@ public final class ChecksumMismatchResolver {
     }
 
     /**
-     * Starts asking the voters periodically whether their effects (events, messages and timers) match the digests in
-     * the log. Called when this member finds that its own effects do not match.
+     * Starts asking the voters periodically whether their effects match the digests in the log. Called when this member
+     * finds that its own effects do not match.
      */
     public void begin() {
         majorityDiffers = false;
@@ -159,9 +158,9 @@ public final class ChecksumMismatchResolver {
     }
 
     /**
-     * Schedules the next poll of the voters. The poll asks whether the events, messages and timers that their commands
-     * produced match the checksums in the log. Before asking, this member applies all committed entries, so that it
-     * knows the current voters and the latest checksum.
+     * Schedules the next poll of the voters. The poll asks whether the effects that their commands produced match the
+     * checksums in the log. Before asking, this member applies all committed entries, so that it knows the current
+     * voters and the latest checksum.
      */
     private void pollLater(Mismatch mismatch, long delayNanos) {
         MemberTiming timing = proposals.timing();

@@ -6,21 +6,21 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proposes log entries that contain digests (hashes) of the events, messages and timers that commands have produced.
- * Members use the digests to verify that they all produced the same ones. One digest entry is in flight at a time. Used
- * only on the leader's worker thread.
+ * Proposes log entries that contain digests (hashes) of the effects that commands have produced. Members use the
+ * digests to verify that they all produced the same ones. One digest entry is in flight at a time. Used only on the
+ * leader's worker thread.
  */
 public final class EffectDigestProposer {
     /**
-     * How long to collect commands that produced no events, messages or timers before logging one checksum for all of
-     * them. The delay is harmless, because no delivery is waiting for that checksum.
+     * How long to collect commands that produced no effects before logging one checksum for all of them. The delay is
+     * harmless, because no delivery is waiting for that checksum.
      */
     private static final long COLLECT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     /**
      * How long a group with a {@code DecidingStateMachine} waits before logging a checksum for commands that produced
-     * no events, messages or timers. Nothing depends on such a checksum, and each one costs a round of replication and
-     * a file write on every replica.
+     * no effects. Nothing depends on such a checksum, and each one costs a round of replication and a file write on
+     * every replica.
      */
     private static final long COLLECT_OUTCOMES_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -54,7 +54,7 @@ public final class EffectDigestProposer {
     }
 
     /**
-     * Proposes the next log entry with a digest of the commands' events, messages and timers, if one is due.
+     * Proposes the next log entry with a digest of the commands' effects, if one is due.
      *
      * @param again schedules another call of this method. It is run when the proposal has completed, or when a delayed
      *     digest becomes due

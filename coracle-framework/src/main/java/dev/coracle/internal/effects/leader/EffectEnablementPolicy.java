@@ -17,8 +17,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a group enables effects (outgoing events, messages and timers) by logging its {@code Begin} entry, and
- * which requests must wait for that entry. Thread-safe.
+ * Decides when a group enables effects by logging its {@code Begin} entry, and which requests must wait for that entry.
+ * Thread-safe.
  */
 public final class EffectEnablementPolicy {
     private final EffectState state;
@@ -31,20 +31,20 @@ public final class EffectEnablementPolicy {
 
     /**
      * Proposes the log entry that assigns the group its ID for exchanging messages with other groups. That entry does
-     * not allow the group's commands to produce events, messages or timers. It is needed by a group that only receives
-     * messages, and by a group that was restored under a new name.
+     * not allow the group's commands to produce effects. It is needed by a group that only receives messages, and by a
+     * group that was restored under a new name.
      */
     private final EffectEnablementProposer identity;
 
     /**
-     * Proposes the entry that allows commands to produce events, messages and timers. Null unless the state machine is
-     * an {@code ActiveStateMachine}.
+     * Proposes the entry that allows commands to produce effects. Null unless the state machine is an {@code
+     * ActiveStateMachine}.
      */
     private final @Nullable EffectEnablementProposer effects;
 
     /**
-     * Whether enabling events, messages and timers has failed because some member's release might not support them.
-     * From then on, commands no longer wait for another attempt to enable them.
+     * Whether enabling effects has failed because some member's release might not support them. From then on, commands
+     * no longer wait for another attempt to enable them.
      */
     private volatile boolean refused;
 
@@ -65,8 +65,8 @@ public final class EffectEnablementPolicy {
         this.timing = proposals.timing();
         since = settings.effectsSince;
         CompatibilityVersion needed = new CompatibilityVersion(CompatibilityVersion.EFFECTS.level(), false, since);
-        // since == 0 means that every version of the application has used events, messages or timers. In that case,
-        // assume that an unreachable member supports them, instead of waiting for it.
+        // since == 0 means that every version of the application has used effects. In that case, assume that an
+        // unreachable member supports them, instead of waiting for it.
         EffectEnablementProposer.VersionCheck check = since == 0
                 ? (deadline, reply, next) -> versions.unlessAnyIsOlder(needed, deadline, reply, next)
                 : (deadline, reply, next) -> gate.pass(needed, deadline, reply, next);
@@ -85,10 +85,7 @@ public final class EffectEnablementPolicy {
                 false);
     }
 
-    /**
-     * Returns whether the group uses or may use effects (events, messages and timers). If not, its leader never has any
-     * effects to process.
-     */
+    /** Returns whether the group uses or may use effects. If not, its leader never has any effects to process. */
     boolean isRelevant() {
         return effects != null || state.isUsed();
     }
@@ -99,7 +96,7 @@ public final class EffectEnablementPolicy {
 
     /**
      * Runs {@code next} once a command may be appended to the log. If necessary, first logs and applies the entries
-     * that enable events, messages and timers, and that raise the group's required version to {@code needed}.
+     * that enable effects, and that raise the group's required version to {@code needed}.
      */
     void beforeCommand(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable next) {
         beforeEffects(needed, deadlineNanos, reply, () -> logVersion.await(needed, deadlineNanos, reply, next));
@@ -115,8 +112,8 @@ public final class EffectEnablementPolicy {
 
     /**
      * Runs {@code next} once an operator's command may be appended to the log. If the group was restored under a new
-     * name, first appends the entries that suspend its events, messages and timers. If those entries came later, they
-     * could undo an operator's command to resume.
+     * name, first appends the entries that suspend its effects. If those entries came later, they could undo an
+     * operator's command to resume.
      */
     void beforeOperator(long deadlineNanos, Reply<?> reply, Runnable next) {
         identity.await(deadlineNanos, reply, () -> logVersion.await(deadlineNanos, reply, next));
@@ -132,8 +129,8 @@ public final class EffectEnablementPolicy {
                 || versions.required().application() >= since) {
             effects.await(deadlineNanos, reply, next);
         } else if (!refused && !hasHistory.getAsBoolean()) {
-            // The group has applied no command yet. Try to enable events, messages and timers now, because any that the
-            // first commands produce would otherwise be dropped.
+            // The group has applied no command yet. Try to enable effects now, because any that the first commands
+            // produce would otherwise be dropped.
             effects.await(
                     deadlineNanos,
                     ReplyCallbackFactory.of(none -> {}, failure -> goOnIfRefused(failure, reply, next)),
@@ -164,19 +161,16 @@ public final class EffectEnablementPolicy {
                 () -> beforeCommand(needed, deadlineNanos, reply, () -> identity.await(deadlineNanos, reply, next)));
     }
 
-    /**
-     * Returns whether all steps to enable the group's events, messages and timers are done, so that {@link #advance}
-     * has no work left.
-     */
+    /** Returns whether all steps to enable the group's effects are done, so that {@link #advance} has no work left. */
     boolean isComplete() {
         boolean begun = effects == null ? !state.origin().hasBegun() || identity.isApplied() : effects.isApplied();
         return begun && (!state.origin().hasBegun() || versions.required().covers(CompatibilityVersion.EFFECTS));
     }
 
     /**
-     * Tries once to perform the next step of enabling the group's effects (outgoing events, messages and timers).
-     * Called in the background. In a cluster of hosts, the last step raises the cluster's required version, so that
-     * hosts that do not support effects cannot join.
+     * Tries once to perform the next step of enabling the group's effects. Called in the background. In a cluster of
+     * hosts, the last step raises the cluster's required version, so that hosts that do not support effects cannot
+     * join.
      */
     void advance(Reply<VoidResult> reply) {
         long deadlineNanos = timing.requestDeadlineNanos();

@@ -11,11 +11,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proposes the log entries that enable a group's effects (events, messages and timers), and delays requests until those
- * entries are applied. A group that was restored from a backup may need such entries again. Thread-safe.
+ * Proposes the log entries that enable a group's effects, and delays requests until those entries are applied. A group
+ * that was restored from a backup may need such entries again. Thread-safe.
  */
 final class EffectEnablementProposer {
-    /** Checks that all members run a version that supports the log entry that enables events, messages and timers. */
+    /** Checks that all members run a version that supports the log entry that enables effects. */
     interface VersionCheck {
         void pass(long deadlineNanos, Reply<?> reply, Runnable next);
     }
@@ -30,10 +30,10 @@ final class EffectEnablementProposer {
     private final boolean active;
 
     /**
-     * Creates the proposer of a group's {@code Begin} entry, which enables events, messages and timers.
+     * Creates the proposer of a group's {@code Begin} entry, which enables effects.
      *
-     * @param active whether the group's commands can produce events, messages and timers. If false, the entry only
-     *     gives the group an ID, so that it can receive messages.
+     * @param active whether the group's commands can produce effects. If false, the entry only gives the group an ID,
+     *     so that it can receive messages.
      */
     EffectEnablementProposer(
             EffectState state,
@@ -72,8 +72,8 @@ final class EffectEnablementProposer {
     }
 
     /**
-     * Runs {@code next} once the log entry that enables events, messages and timers has been applied. If that entry
-     * fails or times out, fails {@code reply} with an error saying that the request was not executed.
+     * Runs {@code next} once the log entry that enables effects has been applied. If that entry fails or times out,
+     * fails {@code reply} with an error saying that the request was not executed.
      */
     void await(long deadlineNanos, Reply<?> reply, Runnable next) {
         begun.await(deadlineNanos, reply, next);
@@ -85,8 +85,8 @@ final class EffectEnablementProposer {
 
     /**
      * Returns the next entry to propose. For a group that was restored under a new name, the entry that suspends its
-     * side effects (events, messages and timers) comes before the entry that assigns its new ID. This order is required
-     * because the group can be recognized as a restored copy only while it still has the old ID.
+     * effects comes before the entry that assigns its new ID. This order is required because the group can be
+     * recognized as a restored copy only while it still has the old ID.
      */
     private EffectLogEntry nextEntry() {
         EventSourceIdentity origin = state.origin();

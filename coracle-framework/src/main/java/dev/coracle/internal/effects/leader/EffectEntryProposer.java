@@ -11,8 +11,8 @@ import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proposes the framework's own entries about events, messages and timers, as well as empty barrier entries, to a
- * group's Raft node. Proposals fail unless this member is the leader. Thread-safe.
+ * Proposes the framework's own entries about effects, as well as empty barrier entries, to a group's Raft node.
+ * Proposals fail unless this member is the leader. Thread-safe.
  */
 public record EffectEntryProposer(DeferredRaftNodeReference node, MemberTiming timing, EntryTimestampClock clock) {
     long nowMillis() {

@@ -68,8 +68,8 @@ public final class EffectProcessor {
     }
 
     /**
-     * Wakes the leader's worker thread if a change to the group's pending side effects (events, messages and timers)
-     * has created work for it. Most changes to idempotency keys create none.
+     * Wakes the leader's worker thread if a change to the group's pending effects has created work for it. Most changes
+     * to idempotency keys create none.
      */
     public void onChange(EffectState.Sizes sizes) {
         if (leadingTerm != 0 && (sizes.backlog() + sizes.timers() > 0 || keys.hasWork() || version.hasWork())) {

@@ -25,7 +25,7 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A linearizable query about a group's effects (events, messages and timers).
+ * A linearizable query about a group's effects.
  *
  * @param name the name of the group or topic that the query is about
  * @param id the query's argument. Depending on the kind of query, it is an event ID, or its index and term fields just

@@ -16,8 +16,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Encodes and decodes the reports about a group's events, messages and timers. Each decoder ignores trailing bytes, so
- * that later versions can add fields.
+ * Encodes and decodes the reports about a group's effects. Each decoder ignores trailing bytes, so that later versions
+ * can add fields.
  */
 public final class EffectReportCodec {
     private EffectReportCodec() {}

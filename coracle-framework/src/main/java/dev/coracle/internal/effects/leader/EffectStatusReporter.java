@@ -16,8 +16,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes a group's pending effects (outgoing events, messages and timers) for its status, its warnings and its error
- * messages. Thread-safe, and never blocks.
+ * Describes a group's pending effects for its status, its warnings and its error messages. Thread-safe, and never
+ * blocks.
  */
 public final class EffectStatusReporter {
     /**
@@ -138,8 +138,8 @@ public final class EffectStatusReporter {
     }
 
     /**
-     * Returns warnings about overdue events, messages and timers, and about memory limits that are nearly reached. Only
-     * the leader returns any, because all members would report the same.
+     * Returns warnings about overdue effects, and about memory limits that are nearly reached. Only the leader returns
+     * any, because all members would report the same.
      */
     public List<String> warnings() {
         if (!state.isUsed() || !leads()) {

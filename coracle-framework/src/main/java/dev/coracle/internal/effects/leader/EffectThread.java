@@ -9,8 +9,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The single thread on which a leader processes its group's events, messages and timers. The thread is created on first
- * use, and never runs application code.
+ * The single thread on which a leader processes its group's effects. The thread is created on first use, and never runs
+ * application code.
  */
 public final class EffectThread implements AutoCloseable {
     private final Supplier<World.Worker> factory;

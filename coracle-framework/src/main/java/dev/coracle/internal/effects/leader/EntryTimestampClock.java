@@ -15,10 +15,10 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Supplies the timestamps for the log entries of a group that uses side effects (events, messages and timers) or
- * idempotency keys. A timestamp is the leader's wall clock, corrected by the {@link ClockSkewMonitor}'s comparison with
- * the other members. After an election or a jump of the wall clock, entries wait in order for a new comparison. At all
- * other times, this class takes no lock. Thread-safe.
+ * Supplies the timestamps for the log entries of a group that uses effects or idempotency keys. A timestamp is the
+ * leader's wall clock, corrected by the {@link ClockSkewMonitor}'s comparison with the other members. After an election
+ * or a jump of the wall clock, entries wait in order for a new comparison. At all other times, this class takes no
+ * lock. Thread-safe.
  */
 public final class EntryTimestampClock {
     /**

@@ -14,8 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The fence has two stages. In the first stage, the group refuses commands. In the second stage, it also stops
  * firing timers and refuses incoming messages. The fence expires automatically, in case the host that is deleting the
- * group fails. From data format version (format level) 8 on, the second stage is recorded in the log, so that it
- * survives a change of leader.
+ * group fails. From level 8 on, the second stage is recorded in the log, so that it survives a change of leader.
  */
 public final class GroupDeletionFence {
     static final Failure REFUSAL = ReplyCallbackFactory.refused(EffectState.CLOSED);

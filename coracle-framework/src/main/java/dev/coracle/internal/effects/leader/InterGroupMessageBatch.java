@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *     messages only if the sender's memory is at least as full
  * @param messages at least one message; only the IDs and payloads are transmitted
  * @param senderCluster the sender's cluster ID, which changes with a restore or a recovery; 0 if the sending host uses
- *     the older data format version 7
+ *     the older level 7
  * @param recipientCluster the recipient's cluster ID, according to the sender's catalogue of groups
  */
 public record InterGroupMessageBatch(

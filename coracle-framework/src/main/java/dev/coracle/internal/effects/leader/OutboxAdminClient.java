@@ -21,7 +21,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends operators' requests about side effects (events, messages and timers) to a group's leader.
+ * Sends operators' requests about effects to a group's leader.
  *
  * @param sender sends a task to the leader
  * @param control performs the tasks on the local member; null in a client

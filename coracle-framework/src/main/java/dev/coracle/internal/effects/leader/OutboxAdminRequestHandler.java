@@ -11,10 +11,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Performs operators' requests about a group's effects (outgoing events, messages and timers), on a leader that has
- * applied its log. Thread-safe.
- */
+/** Performs operators' requests about a group's effects, on a leader that has applied its log. Thread-safe. */
 public record OutboxAdminRequestHandler(
         EffectState state,
         EffectStatusReporter report,

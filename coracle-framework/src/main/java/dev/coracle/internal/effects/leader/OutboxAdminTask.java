@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An operator's request to inspect or change a group's effects (outgoing events, messages and timers). The response is
- * the status of the effects after the request.
+ * An operator's request to inspect or change a group's effects. The response is the status of the effects after the
+ * request.
  *
  * @param name the topic or group that the action applies to, or the empty string if the action needs none
  * @param id for {@code DROP}, the last event to drop. For other actions, {@code id.index()} carries a numeric argument,
@@ -35,7 +35,7 @@ public record OutboxAdminTask(
         MARK,
         /**
          * Checks whether any messages to a group have been lost. This action and the ones below it require a member
-         * that supports data format version 8.
+         * that supports level 8.
          */
         COMPARE,
         /**

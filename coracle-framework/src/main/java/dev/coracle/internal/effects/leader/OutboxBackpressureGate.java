@@ -15,8 +15,8 @@ import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a command may be logged in a group with effects (outgoing events, messages and timers). It delays
- * commands until effects are enabled, and refuses them while the pending effects exceed a memory limit.
+ * Decides when a command may be logged in a group with effects. It delays commands until effects are enabled, and
+ * refuses them while the pending effects exceed a memory limit.
  */
 public final class OutboxBackpressureGate implements CommandAdmissionGate {
     private final EffectState state;

@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
  * Limits the number of entries that a leader has proposed but not yet applied. Requests over the limit wait in a queue.
  * Thread-safe.
  *
- * <p>The memory that a command needs for its events, messages and timers is unknown until the command is applied.
- * Without this throttle, a burst of small commands could all be admitted by the {@link EffectMemoryLimits}, and
- * then fill every member's heap. A queued request is checked against the memory limits when it leaves the queue.
+ * <p>The memory that a command needs for its effects is unknown until the command is applied. Without this throttle, a
+ * burst of small commands could all be admitted by the {@link EffectMemoryLimits}, and then fill every member's heap. A
+ * queued request is checked against the memory limits when it leaves the queue.
  *
  * <p>The queue is bounded, because each caller limits its own pending requests.
  */

@@ -37,8 +37,8 @@ public final class RequiredVersionProposer {
     private final int ownApplication;
 
     /**
-     * Whether only an operator may raise the cluster's data format version. True if the cluster may ever have run a
-     * release whose format version is below 8.
+     * Whether only an operator may raise the cluster's format level. True if the cluster may ever have run a release
+     * whose format version is below 8.
      */
     private volatile boolean awaitsOperator;
 
@@ -151,8 +151,8 @@ public final class RequiredVersionProposer {
     }
 
     /**
-     * If the cluster is new, tries to raise its required data format version to the highest version that all its
-     * initial members have always supported. Then runs {@code next}, whether or not the version was raised.
+     * If the cluster is new, tries to raise its required format level to the highest version that all its initial
+     * members have always supported. Then runs {@code next}, whether or not the version was raised.
      */
     void raiseIfNew(Runnable next) {
         if (awaitsOperator || gate.required().covers(CompatibilityVersion.RECORDED_EFFECTS)) {

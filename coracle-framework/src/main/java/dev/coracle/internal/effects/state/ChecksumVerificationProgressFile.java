@@ -1,17 +1,15 @@
 package dev.coracle.internal.effects.state;
 
 /**
- * Stores the range of log entries for which a member's effects (events, messages and timers) have been verified against
- * the checksums in the log. The range survives a restart, although the most recent updates may be lost. Used only by
- * the state machine's thread.
+ * Stores the range of log entries for which a member's effects have been verified against the checksums in the log. The
+ * range survives a restart, although the most recent updates may be lost. Used only by the state machine's thread.
  */
 public interface ChecksumVerificationProgressFile {
     /** An implementation that discards all writes, and always returns the empty range. */
     ChecksumVerificationProgressFile NONE = new ChecksumVerificationProgressFile() {};
 
     /**
-     * The range of log entries whose events, messages and timers, as computed by this member, matched the checksums in
-     * the log.
+     * The range of log entries whose effects, as computed by this member, matched the checksums in the log.
      *
      * @param after the log index just before the range. If the member has ever accepted a checksum mismatch, this is
      *     the last index that the mismatching checksum covers; otherwise 0

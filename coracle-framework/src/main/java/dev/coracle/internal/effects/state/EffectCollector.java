@@ -16,8 +16,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the effects (events, messages and timers) that one command requests. If the command returns normally, the
- * effects are added to the group's state, and to the group's running checksum (digest) of effects.
+ * Collects the effects that one command requests. If the command returns normally, the effects are added to the group's
+ * state, and to the group's running checksum (digest) of effects.
  *
  * <p>From version 9 of the data format on, the effects are first put in a {@linkplain #normalize canonical order}. That
  * order and the numbering of the effects are part of the log format. Used only by the state machine's thread.
@@ -25,8 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class EffectCollector<C> implements Effects<C> {
     /**
      * The kind of a call on {@link Effects}. Each kind has a {@code code}, which represents it in the checksum of the
-     * side effects (events, messages and timers). It also has a {@code counter}, the index of the counter that numbers
-     * calls of this kind.
+     * effects. It also has a {@code counter}, the index of the counter that numbers calls of this kind.
      */
     private enum Kind {
         EVENT('e', 0),
@@ -150,8 +149,8 @@ final class EffectCollector<C> implements Effects<C> {
         long digest = 0;
         synchronized (state) {
             for (Call call : effective) {
-                // From version 8 of the data format on, number events, messages and timers separately. If a new
-                // application version adds an event to a command, the IDs of the command's messages then stay the same.
+                // From version 8 of the data format on, number effects separately. If a new application version adds an
+                // event to a command, the IDs of the command's messages then stay the same.
                 int position = counters[state.isRecording() ? call.kind.counter : 0]++;
                 digest += apply(call, new EffectId(term, entry.index(), position));
             }
@@ -217,8 +216,8 @@ final class EffectCollector<C> implements Effects<C> {
 
     void close() {
         calls = null;
-        // Record a checksum even for a command that has no side effects (events, messages and timers). If a changed
-        // application later replays this command and does produce effects, the checksums then differ.
+        // Record a checksum even for a command that has no effects. If a changed application later replays this command
+        // and does produce effects, the checksums then differ.
         if (areActive()) {
             state.digests.add(0);
         }

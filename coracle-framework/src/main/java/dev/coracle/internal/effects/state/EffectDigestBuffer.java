@@ -9,8 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds a digest (hash) of each command's effects until the leader has recorded that digest in the log. Effects are
- * events, messages and timers. Members compare digests to verify that they computed the same effects.
+ * Holds a digest (hash) of each command's effects until the leader has recorded that digest in the log. Members compare
+ * digests to verify that they computed the same effects.
  *
  * <p>A digest covers each effect's ID, the topic of an event, the recipient of a message, and the name and due time of
  * a timer. It omits the payloads, whose encodings may change. The digest function is part of the log format. Not
@@ -18,30 +18,29 @@ import org.jspecify.annotations.Nullable;
  */
 final class EffectDigestBuffer {
     /**
-     * The maximum number of buffered checksums. Each covers the events, messages and timers of one command. The limit
-     * is reached only if the leader keeps appending commands without logging their checksums. The buffered checksums
-     * are then dropped unverified.
+     * The maximum number of buffered checksums. Each covers the effects of one command. The limit is reached only if
+     * the leader keeps appending commands without logging their checksums. The buffered checksums are then dropped
+     * unverified.
      */
     private static final int MAX_COMMANDS = 1 << 18;
 
     private record OfCommand(long index, long digest) {}
 
     /**
-     * The digests (hashes) of commands' events, messages and timers that are not yet recorded in the log. Their log
-     * indexes are ascending, and greater than {@link #recorded}.
+     * The digests (hashes) of commands' effects that are not yet recorded in the log. Their log indexes are ascending,
+     * and greater than {@link #recorded}.
      */
     private final Deque<OfCommand> open = new ArrayDeque<>();
 
     /**
-     * The log index up to which digests (hashes) of the entries' events, messages and timers have been recorded in the
-     * log. It is 0 until the group has switched to data format version 8, which introduced digests.
+     * The log index up to which digests (hashes) of the entries' effects have been recorded in the log. It is 0 until
+     * the group has switched to level 8, which introduced digests.
      */
     private volatile long recorded;
 
     /**
-     * The index of the last fully applied log entry that could have produced side effects (events, messages and
-     * timers), whether or not it did. An entry without effects counts because members must also agree that it produced
-     * none.
+     * The index of the last fully applied log entry that could have produced effects, whether or not it did. An entry
+     * without effects counts because members must also agree that it produced none.
      */
     private volatile long last;
 
@@ -125,8 +124,8 @@ final class EffectDigestBuffer {
     }
 
     /**
-     * Builds a log entry with a digest (hash) of all events, messages and timers that no logged digest covers yet.
-     * Returns null if there is nothing to cover.
+     * Builds a log entry with a digest (hash) of all effects that no logged digest covers yet. Returns null if there is
+     * nothing to cover.
      */
     EffectLogEntry.@Nullable Digest next(int applicationVersion) {
         return !isOpen() ? null : new EffectLogEntry.Digest(recorded, last, sumTo(last), applicationVersion);
@@ -140,10 +139,7 @@ final class EffectDigestBuffer {
         return isOn() && entry.after() == recorded;
     }
 
-    /**
-     * Returns whether the events, messages and timers that this member has produced match the checksum in the given log
-     * entry.
-     */
+    /** Returns whether the effects that this member has produced match the checksum in the given log entry. */
     boolean agreesWith(EffectLogEntry.Digest entry) {
         return sumTo(entry.last()) == entry.digest();
     }

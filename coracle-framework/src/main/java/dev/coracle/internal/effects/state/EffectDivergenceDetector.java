@@ -23,10 +23,10 @@ public final class EffectDivergenceDetector {
             "See \"If a rule has changed by mistake\" in docs/guide/upgrades.md of Coracle's documentation";
 
     /**
-     * An unresolved difference between this member's effects (events, messages and timers) and their checksums
-     * (digests) in the log. While the difference exists, the member carries out no effects, takes no snapshot, and does
-     * not record later digests as matched. The differing effects are thus never persisted, so a restart with the
-     * correct application resolves the difference.
+     * An unresolved difference between this member's effects and their checksums (digests) in the log. While the
+     * difference exists, the member carries out no effects, takes no snapshot, and does not record later digests as
+     * matched. The differing effects are thus never persisted, so a restart with the correct application resolves the
+     * difference.
      *
      * @param firstIndex the log index of the first digest that differed
      * @param latest the latest digest that differed
@@ -40,15 +40,14 @@ public final class EffectDivergenceDetector {
     private final ChecksumVerificationProgressFile store;
 
     /**
-     * The range of log entries for which this member has produced events, messages and timers that match the checksums
-     * in the log. Null until the group starts to log such checksums.
+     * The range of log entries for which this member has produced effects that match the checksums in the log. Null
+     * until the group starts to log such checksums.
      */
     private volatile ChecksumVerificationProgressFile.@Nullable Range agreed;
 
     /**
      * Whether, at startup, this member had a stored record of which log entries it had already verified. An operator
-     * can delete that record to make the member accept events, messages and timers that do not match the checksums in
-     * the log.
+     * can delete that record to make the member accept effects that do not match the checksums in the log.
      */
     private boolean hadRange;
 
@@ -64,16 +63,16 @@ public final class EffectDivergenceDetector {
     }
 
     /**
-     * Sets the listener that runs when this member's side effects (events, messages and timers) start to differ from
-     * the digests in the log. This method must be called before the state machine's thread starts.
+     * Sets the listener that runs when this member's effects start to differ from the digests in the log. This method
+     * must be called before the state machine's thread starts.
      */
     public void onMismatch(Runnable listener) {
         onMismatch = listener;
     }
 
     /**
-     * Loads from disk the range of log entries whose side effects (events, messages and timers) this member has already
-     * verified. Called when the group starts to write checksums of effects to its log.
+     * Loads from disk the range of log entries whose effects this member has already verified. Called when the group
+     * starts to write checksums of effects to its log.
      */
     void start() {
         if (agreed == null) {
@@ -83,8 +82,8 @@ public final class EffectDivergenceDetector {
     }
 
     /**
-     * Handles a restored snapshot. The snapshot has replaced this member's pending side effects (events, messages and
-     * timers), so any earlier mismatch with the log is cleared.
+     * Handles a restored snapshot. The snapshot has replaced this member's pending effects, so any earlier mismatch
+     * with the log is cleared.
      */
     void onRestore() {
         start();
@@ -93,9 +92,9 @@ public final class EffectDivergenceDetector {
     }
 
     /**
-     * Returns whether a snapshot may be taken. Snapshots are forbidden while this member's events, messages and timers
-     * differ from their checksums (digests) in the log. After a restart, they are also forbidden until the member has
-     * rechecked every digest that it had checked before the restart.
+     * Returns whether a snapshot may be taken. Snapshots are forbidden while this member's effects differ from their
+     * checksums (digests) in the log. After a restart, they are also forbidden until the member has rechecked every
+     * digest that it had checked before the restart.
      */
     boolean mayPin(long recordedIndex) {
         return mismatch == null && recordedIndex >= agreed().last();
@@ -152,9 +151,8 @@ public final class EffectDivergenceDetector {
     }
 
     /**
-     * Resolves the current mismatch by treating this member's effects (events, messages and timers) as correct,
-     * although they differ from the checksums in the log. The member resumes carrying out effects, and keeps reporting
-     * a warning.
+     * Resolves the current mismatch by treating this member's effects as correct, although they differ from the
+     * checksums in the log. The member resumes carrying out effects, and keeps reporting a warning.
      */
     public void accept() {
         EffectLogEntry.Digest digest = Objects.requireNonNull(mismatch).latest;

@@ -40,10 +40,7 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
     /** The application's state machine if it can emit events, send messages and schedule timers; otherwise null. */
     private final @Nullable ActiveStateMachine<C, R> active;
 
-    /**
-     * Whether the application's settings declare that it has used events, messages and timers since the cluster's first
-     * command.
-     */
+    /** Whether the application's settings declare that it has used effects since the cluster's first command. */
     private final boolean activeFromStart;
 
     private long term;
@@ -181,8 +178,8 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
 
     private void compare(EffectLogEntry.Digest entry, long index) {
         if (state.digests.isNext(entry)) {
-            // Compare the logged digest with this member's own events, messages and timers before calling recordTo.
-            // That call allows a leader to deliver them, so a mismatch must be detected first.
+            // Compare the logged digest with this member's own effects before calling recordTo. That call allows a
+            // leader to deliver them, so a mismatch must be detected first.
             detector.onDigest(entry, index, state.digests.agreesWith(entry));
             synchronized (state) {
                 state.digests.recordTo(entry.last());

@@ -13,17 +13,16 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The data of a log entry about side effects (events, messages and timers). It is encoded as the kind
- * {@link EntryEnvelope#EFFECTS}, a type number, and the type's fields.
+ * The data of a log entry about effects. It is encoded as the kind {@link EntryEnvelope#EFFECTS}, a type number, and
+ * the type's fields.
  */
 public sealed interface EffectLogEntry {
     byte[] encode();
 
     /**
-     * Enables events, messages and timers for a group, and assigns the ID that identifies the group as a sender. A
-     * second entry of this type is ignored, unless the group was restored from a backup under another name. The
-     * restored copy takes its ID from the second entry, and drops its pending messages, because the original group
-     * delivers them.
+     * Enables effects for a group, and assigns the ID that identifies the group as a sender. A second entry of this
+     * type is ignored, unless the group was restored from a backup under another name. The restored copy takes its ID
+     * from the second entry, and drops its pending messages, because the original group delivers them.
      */
     record Begin(long identity, String group, boolean active, long cluster) implements EffectLogEntry {
         @Override
@@ -173,8 +172,7 @@ public sealed interface EffectLogEntry {
 
     /**
      * Records which group a recipient's name refers to, and how many shards the recipient has (0 for a single group).
-     * If the name is already recorded as referring to a newer group, that record is kept. Requires data format version
-     * (format level) 7.
+     * If the name is already recorded as referring to a newer group, that record is kept. Requires level 7.
      */
     record Bind(String recipient, int shards, RecipientNameBinding binding) implements EffectLogEntry {
         @Override
@@ -186,7 +184,7 @@ public sealed interface EffectLogEntry {
     /**
      * Gives up on a recipient that does not exist. Its pending messages go back to this group as undeliverable, and its
      * record is removed. The entry is ignored if the recipient's name no longer refers to the group in {@code binding}.
-     * Requires data format version (format level) 7.
+     * Requires level 7.
      *
      * @param last the ID of the last message to give up on. Used only if the recipient has never been seen to exist.
      *     Later messages stay pending, because the recipient may have been created in the meantime.
@@ -200,9 +198,8 @@ public sealed interface EffectLogEntry {
     }
 
     /**
-     * Switches a group to data format version (format level) 8. From then on, the leader writes checksums of the
-     * commands' events, messages and timers to the log. The entry types below this one also require format version 8 or
-     * later.
+     * Switches a group to level 8. From then on, the leader writes checksums of the commands' effects to the log. The
+     * entry types below this one also require format version 8 or later.
      */
     record StartRecording() implements EffectLogEntry {
         @Override
@@ -212,8 +209,8 @@ public sealed interface EffectLogEntry {
     }
 
     /**
-     * The leader's {@linkplain EffectDigestBuffer checksum} of the events, messages and timers that a range of
-     * log entries produced. The range is from index {@code after} (exclusive) to {@code last} (inclusive).
+     * The leader's {@linkplain EffectDigestBuffer checksum} of the effects that a range of log entries produced. The
+     * range is from index {@code after} (exclusive) to {@code last} (inclusive).
      *
      * @param applicationVersion the leader's application version
      */
@@ -308,9 +305,8 @@ public sealed interface EffectLogEntry {
     }
 
     /**
-     * Switches a group to data format version (format level) 9. From then on, {@link EffectCollector} puts each
-     * command's events, messages and timers in a canonical order. As in version 8, the leader also writes their
-     * checksums to the log.
+     * Switches a group to level 9. From then on, {@link EffectCollector} puts each command's effects in a canonical
+     * order. As in version 8, the leader also writes their checksums to the log.
      */
     record StartNormalizing() implements EffectLogEntry {
         @Override

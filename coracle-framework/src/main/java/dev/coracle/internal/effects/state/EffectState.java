@@ -40,15 +40,15 @@ public final class EffectState {
     private static final int WITH_BINDINGS = 2;
 
     /**
-     * The snapshot format version that adds two fields: the digests (checksums) of the group's events, messages and
-     * timers, and whether the group is being deleted and so refuses input. This version is written once the group has
-     * applied an {@link EffectLogEntry.StartRecording} entry.
+     * The snapshot format version that adds two fields: the digests (checksums) of the group's effects, and whether the
+     * group is being deleted and so refuses input. This version is written once the group has applied an {@link
+     * EffectLogEntry.StartRecording} entry.
      */
     private static final int WITH_DIGESTS = 3;
 
     /**
-     * The snapshot format version of a group that sorts each command's events, messages and timers into a canonical
-     * order; see {@link EffectLogEntry.StartNormalizing}. The layout is the same as in version 3.
+     * The snapshot format version of a group that sorts each command's effects into a canonical order; see {@link
+     * EffectLogEntry.StartNormalizing}. The layout is the same as in version 3.
      */
     private static final int NORMALIZING = 4;
 
@@ -122,16 +122,16 @@ public final class EffectState {
     volatile boolean mayHaveAbandoned;
 
     /**
-     * The index of the last applied log entry. It is 0 until the group starts to use events, messages or timers, and is
-     * also 0 directly after a snapshot has been restored.
+     * The index of the last applied log entry. It is 0 until the group starts to use effects, and is also 0 directly
+     * after a snapshot has been restored.
      */
     volatile long appliedIndex;
 
     volatile EventSourceIdentity origin = EventSourceIdentity.NONE;
 
     /**
-     * Whether the group has used side effects (events, messages and timers) or idempotency keys. Until then, its
-     * snapshots keep the format of earlier releases.
+     * Whether the group has used effects or idempotency keys. Until then, its snapshots keep the format of earlier
+     * releases.
      */
     volatile boolean used;
 
@@ -150,9 +150,8 @@ public final class EffectState {
     }
 
     /**
-     * Sets the listener that is called on the state machine's thread when there are new events, messages and timers
-     * whose digest (checksum) must be written to the log; see {@link #nextDigest}. Must be called before the state
-     * machine's thread starts.
+     * Sets the listener that is called on the state machine's thread when there are new effects whose digest (checksum)
+     * must be written to the log; see {@link #nextDigest}. Must be called before the state machine's thread starts.
      */
     public void onUnrecorded(Runnable listener) {
         onUnrecorded = listener;
@@ -189,32 +188,26 @@ public final class EffectState {
     }
 
     /**
-     * Returns whether the group logs checksums of the events, messages and timers that its commands produce. It does so
-     * from format version 8 on.
+     * Returns whether the group logs checksums of the effects that its commands produce. It does so from format version
+     * 8 on.
      */
     public boolean isRecording() {
         return digests.isOn();
     }
 
-    /**
-     * Returns whether the group sorts each command's events, messages and timers into a canonical order, as it does
-     * from data format version 9 on.
-     */
+    /** Returns whether the group sorts each command's effects into a canonical order, as it does from level 9 on. */
     public boolean isNormalizing() {
         return normalizing;
     }
 
-    /**
-     * Returns the log index up to which a digest (checksum) of the emitted events, messages and timers has been
-     * recorded in the log.
-     */
+    /** Returns the log index up to which a digest (checksum) of the emitted effects has been recorded in the log. */
     public long recordedIndex() {
         return digests.recorded();
     }
 
     /**
-     * Returns a log entry with the digest (checksum) of the events, messages and timers that no logged digest covers
-     * yet, or null if there are none.
+     * Returns a log entry with the digest (checksum) of the effects that no logged digest covers yet, or null if there
+     * are none.
      */
     public synchronized EffectLogEntry.@Nullable Digest nextDigest(int applicationVersion) {
         return digests.next(applicationVersion);
@@ -264,8 +257,8 @@ public final class EffectState {
     }
 
     /**
-     * Returns a short description of pending events, messages and timers, for an error message. It covers those created
-     * by log entries with an index greater than {@code after} and at most {@code last}.
+     * Returns a short description of pending effects, for an error message. It covers those created by log entries with
+     * an index greater than {@code after} and at most {@code last}.
      */
     synchronized String describePending(long after, long last) {
         Predicate<PendingEffect> isInRange =
@@ -331,8 +324,8 @@ public final class EffectState {
 
     /**
      * Returns the names of all groups and shard sets to which this group has addressed messages, whether or not those
-     * recipients exist. From data format version 7 on, the result also includes the groups and shard sets that have
-     * sent messages to this group.
+     * recipients exist. From level 7 on, the result also includes the groups and shard sets that have sent messages to
+     * this group.
      */
     public synchronized Set<String> partners() {
         Set<String> names = new TreeSet<>(outboxes.recipients().keySet());
@@ -448,8 +441,8 @@ public final class EffectState {
     }
 
     /**
-     * Captures the state for a snapshot by copying references to the immutable side effects (events, messages and
-     * timers). Used only on the state machine's thread.
+     * Captures the state for a snapshot by copying references to the immutable effects. Used only on the state
+     * machine's thread.
      */
     StateMachine.PinnedState pin() {
         EventSourceIdentity pinnedOrigin = origin;

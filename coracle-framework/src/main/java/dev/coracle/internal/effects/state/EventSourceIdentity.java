@@ -17,8 +17,7 @@ import java.io.IOException;
 public record EventSourceIdentity(long identity, String group, boolean active, long publishingCluster) {
     /**
      * A special value of {@link #publishingCluster} that is not the ID of any cluster. It marks a group that was
-     * restored under another name. The group's events, messages and timers are suspended until an operator enables
-     * them.
+     * restored under another name. The group's effects are suspended until an operator enables them.
      */
     public static final long HELD_COPY = 0;
 
@@ -46,7 +45,7 @@ public record EventSourceIdentity(long identity, String group, boolean active, l
 
     /**
      * Returns whether the given group was restored under another name, and is waiting for an operator to enable its
-     * events, messages and timers. The result is true even before the group has recorded their suspension in its log.
+     * effects. The result is true even before the group has recorded their suspension in its log.
      */
     public boolean isUnreleasedCopy(String name, long cluster) {
         return isHeldCopy() || (active && !hasBegunAs(name) && publishingCluster != cluster);

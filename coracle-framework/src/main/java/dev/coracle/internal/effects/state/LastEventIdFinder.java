@@ -83,7 +83,7 @@ public final class LastEventIdFinder {
 
     /**
      * Returns an upper bound on the IDs of the events that the group has produced. The result is empty if the group
-     * uses no events, messages or timers.
+     * uses no effects.
      */
     public Optional<LastEvent> lastEvent(long commit) {
         return origin.active()

@@ -30,7 +30,7 @@ public final class GroupDeleter {
     /**
      * Creates a deleter.
      *
-     * @param hasEffects tells whether any group in this cluster may have pending events, messages or timers
+     * @param hasEffects tells whether any group in this cluster may have pending effects
      */
     GroupDeleter(GroupCatalogueUpdater updater, GroupLeaderTaskSender leaders, BooleanSupplier hasEffects) {
         this.updater = updater;
@@ -39,8 +39,8 @@ public final class GroupDeleter {
     }
 
     /**
-     * Waits for a group to deliver its pending events, messages and timers, and then deletes the group. Completes
-     * {@code reply} once the group's replicas have stopped, without waiting for unreachable hosts.
+     * Waits for a group to deliver its pending effects, and then deletes the group. Completes {@code reply} once the
+     * group's replicas have stopped, without waiting for unreachable hosts.
      */
     public void delete(String name, long deadlineNanos, Reply<DeletionReport> reply) {
         Request request = new Request(name, deadlineNanos, updater.bounded(deadlineNanos, reply));
@@ -76,7 +76,7 @@ public final class GroupDeleter {
 
         /**
          * Checks that the deletion is allowed. If it is, makes the groups refuse new commands, and waits for them to
-         * deliver their pending events, messages and timers.
+         * deliver their pending effects.
          */
         void checkAndDrain() {
             updater.change(

@@ -22,10 +22,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Lets groups that are about to be deleted finish their pending events, messages and timers. In the first phase, the
- * groups refuse client commands, but due timers still fire and shards still receive each other's messages. In the
- * second phase, the groups refuse all input. Whatever is still pending after that is lost in the deletion. An instance
- * is used once, on the root group's worker thread.
+ * Lets groups that are about to be deleted finish their pending effects. In the first phase, the groups refuse client
+ * commands, but due timers still fire and shards still receive each other's messages. In the second phase, the groups
+ * refuse all input. Whatever is still pending after that is lost in the deletion. An instance is used once, on the root
+ * group's worker thread.
  */
 final class GroupOutboxDrainer {
     private static final long MAX_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -47,8 +47,8 @@ final class GroupOutboxDrainer {
     private final Map<String, String> problems = new TreeMap<>();
 
     /**
-     * The groups whose leaders run an older release (data format version 7), and so cannot block new input before the
-     * deletion. For these groups, this class only polls the pending events, messages and timers.
+     * The groups whose leaders run an older release (level 7), and so cannot block new input before the deletion. For
+     * these groups, this class only polls the pending effects.
      */
     private final Set<String> notClosed = new HashSet<>();
 
@@ -215,8 +215,8 @@ final class GroupOutboxDrainer {
     }
 
     /**
-     * Returns whether the deletion should keep waiting, because a group has pending events, messages or timers that can
-     * still be processed without an operator's help.
+     * Returns whether the deletion should keep waiting, because a group has pending effects that can still be processed
+     * without an operator's help.
      */
     private boolean isWaiting(OutboxAdminTask.Action step) {
         boolean isClosed = step == OutboxAdminTask.Action.CLOSE;
@@ -246,7 +246,7 @@ final class GroupOutboxDrainer {
 
     /**
      * Records a problem for each group that has been restored or recovered since the deletion began. The pending
-     * events, messages and timers of such a group are unknown.
+     * effects of such a group are unknown.
      */
     void compareWith(GroupCatalogueState state) {
         for (GroupMetadata group : groups) {

@@ -246,9 +246,9 @@ public final class LocalReplicaRegistry {
     }
 
     /**
-     * Returns whether any group in the cluster may have effects (outgoing events, messages or timers). That is assumed
-     * if a local replica has enabled effects, or if one of this host's group types can produce them. It is also assumed
-     * if a group has an unknown type and the cluster's data format version supports effects.
+     * Returns whether any group in the cluster may have effects. That is assumed if a local replica has enabled
+     * effects, or if one of this host's group types can produce them. It is also assumed if a group has an unknown type
+     * and the cluster's format level supports effects.
      */
     public boolean hasEffects() {
         return types.hasEffects()

@@ -30,8 +30,8 @@ record InitialReplicaPlacementPlanner(HostPlacementInfoCollector survey, Map<Str
             GroupCatalogueState state, GroupCatalogueCommand.Declare missing, HostZonesAndCapacities answers) {
         List<Long> silent = answers.silent();
         if (!silent.isEmpty() && !state.hasAssignments()) {
-            // This would be the cluster's first group with a fixed number of replicas, which needs a higher data format
-            // version. Wait until every host has responded and is known to support that version.
+            // This would be the cluster's first group with a fixed number of replicas, which needs a higher format
+            // level. Wait until every host has responded and is known to support that version.
             return new Draft(
                     null,
                     Map.of(),

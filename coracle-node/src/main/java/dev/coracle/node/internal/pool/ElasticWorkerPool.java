@@ -87,8 +87,8 @@ public final class ElasticWorkerPool extends WorkerScheduler {
     private final List<Worker> idle;
 
     /**
-     * The number of worker threads that have been started or woken to run a queued background task (agent), but have
-     * not looked at the ready queue yet.
+     * The number of worker threads that have been started or woken to run a queued agent, but have not looked at the
+     * ready queue yet.
      */
     private int arriving;
 
@@ -159,8 +159,8 @@ public final class ElasticWorkerPool extends WorkerScheduler {
     }
 
     /**
-     * Lets all threads exit as soon as they are idle, without waiting for them. Remaining background tasks (agents)
-     * still run, on new threads if necessary.
+     * Lets all threads exit as soon as they are idle, without waiting for them. Remaining agents still run, on new
+     * threads if necessary.
      */
     public void close() {
         synchronized (lock) {
@@ -208,8 +208,8 @@ public final class ElasticWorkerPool extends WorkerScheduler {
     }
 
     /**
-     * If background tasks (agents) are waiting and the pool may grow, schedules the monitoring thread to check whether
-     * another worker thread is needed.
+     * If agents are waiting and the pool may grow, schedules the monitoring thread to check whether another worker
+     * thread is needed.
      */
     private void watchQueue() {
         if (first != null && mayGrow()) {
@@ -295,8 +295,7 @@ public final class ElasticWorkerPool extends WorkerScheduler {
             Worker worker = workers.get(i);
             if (worker.taken != null && worker.looks < HUNG_LOOKS) {
                 worker.looks++;
-                // Skip sampling the thread's state again if it is already known to be blocked in a long-running
-                // background task (agent).
+                // Skip sampling the thread's state again if it is already known to be blocked in a long-running agent.
                 worker.examined = worker.looks > LONG_LOOKS && worker.isWaiting();
             }
         }
@@ -436,13 +435,12 @@ public final class ElasticWorkerPool extends WorkerScheduler {
         private boolean othersWait;
 
         /**
-         * Whether this thread is currently inside a background task (agent). Only then does blocking count as a reason
-         * to grow the pool, because outside an agent the thread may just be waiting for the pool's lock. Written
-         * without the lock.
+         * Whether this thread is currently inside an agent. Only then does blocking count as a reason to grow the pool,
+         * because outside an agent the thread may just be waiting for the pool's lock. Written without the lock.
          */
         private volatile boolean inTurn;
 
-        /** The number of periodic checks that have found this thread running its current background task (agent). */
+        /** The number of periodic checks that have found this thread running its current agent. */
         private int looks;
 
         /**
@@ -453,8 +451,8 @@ public final class ElasticWorkerPool extends WorkerScheduler {
 
         /**
          * The results of the recent checks of this thread, one bit each, with the latest in the lowest bit. A set bit
-         * means that the thread was blocked. The history is kept across background tasks (agents), so that frequent
-         * short blocking is detected too.
+         * means that the thread was blocked. The history is kept across agents, so that frequent short blocking is
+         * detected too.
          */
         private int history;
 
@@ -485,8 +483,8 @@ public final class ElasticWorkerPool extends WorkerScheduler {
 
         /**
          * Returns whether this thread counts as blocked when the pool decides whether to add a thread. Two conditions
-         * must hold. The thread was blocked at the last periodic check. In addition, it has been running one background
-         * task (agent) for a long time, or it was blocked at many recent checks.
+         * must hold. The thread was blocked at the last periodic check. In addition, it has been running one agent for
+         * a long time, or it was blocked at many recent checks.
          */
         boolean isWaiting() {
             return (history & 1) != 0 && (looks >= LONG_LOOKS || oftenWaits());
@@ -537,8 +535,7 @@ public final class ElasticWorkerPool extends WorkerScheduler {
                 if (othersWait && (agent.turnNanos > BATCH_NANOS || !maybeWakeLater())) {
                     dispatchReady();
                 }
-                // Clear the interrupt flag, which would close any file channel that the background task (agent) uses on
-                // this thread.
+                // Clear the interrupt flag, which would close any file channel that the agent uses on this thread.
                 Thread.interrupted();
                 inTurn = true;
                 agent.turn(Integer.MAX_VALUE);

@@ -72,17 +72,17 @@ public final class SingleThreadWorkerScheduler extends WorkerScheduler implement
     private long resumeNanos;
 
     /**
-     * The recent load, expressed as the time at which a leaky bucket would be empty. Each round with many background
-     * tasks (agents) adds {@link #OVERLOAD_DIVISOR} times its duration, so a time further in the future means a higher
-     * load. This field and {@code overloaded} are accessed only by the thread that is running a round.
+     * The recent load, expressed as the time at which a leaky bucket would be empty. Each round with many agents adds
+     * {@link #OVERLOAD_DIVISOR} times its duration, so a time further in the future means a higher load. This field and
+     * {@code overloaded} are accessed only by the thread that is running a round.
      */
     private long loadUntilNanos;
 
     private boolean overloaded;
 
     /**
-     * The thread that is running the background tasks (agents) of the current round, or null. It need not be volatile,
-     * because threads only check whether it is the current thread.
+     * The thread that is running the agents of the current round, or null. It need not be volatile, because threads
+     * only check whether it is the current thread.
      */
     private @Nullable Thread givesTurns;
 
@@ -112,9 +112,9 @@ public final class SingleThreadWorkerScheduler extends WorkerScheduler implement
     }
 
     /**
-     * Adds a background task (agent) like {@link #add}, and also gives the agent a callback through
-     * {@link Agent#onHelp}. A thread that has queued work for the agent can invoke that callback. The thread then runs
-     * the next round itself if possible, which saves waking this scheduler's dedicated thread.
+     * Adds an agent like {@link #add}, and also gives the agent a callback through {@link Agent#onHelp}. A thread that
+     * has queued work for the agent can invoke that callback. The thread then runs the next round itself if possible,
+     * which saves waking this scheduler's dedicated thread.
      */
     public Handle addWithHelp(Agent agent, long maxSleepNanos, Consumer<Throwable> onAgentError) {
         Handle handle = new Handle(agent, maxSleepNanos, onAgentError);
@@ -127,16 +127,16 @@ public final class SingleThreadWorkerScheduler extends WorkerScheduler implement
     }
 
     /**
-     * Adds a background task (agent) to the ready queue without waking any thread. The caller must then call
-     * {@link #help}, which starts a round.
+     * Adds an agent to the ready queue without waking any thread. The caller must then call {@link #help}, which starts
+     * a round.
      */
     void queue(Handle handle) {
         handle.wake(false);
     }
 
     /**
-     * Starts a round that runs the ready background tasks (agents). The round runs on the calling thread if possible,
-     * and otherwise on this scheduler's dedicated thread.
+     * Starts a round that runs the ready agents. The round runs on the calling thread if possible, and otherwise on
+     * this scheduler's dedicated thread.
      */
     void help() {
         help.run();
@@ -151,8 +151,8 @@ public final class SingleThreadWorkerScheduler extends WorkerScheduler implement
     }
 
     /**
-     * Returns whether this scheduler is overloaded, meaning that rounds with many background tasks (agents) have
-     * recently taken up a large share of the time. May be called only by an agent while it runs in a round.
+     * Returns whether this scheduler is overloaded, meaning that rounds with many agents have recently taken up a large
+     * share of the time. May be called only by an agent while it runs in a round.
      */
     public boolean isOverloaded() {
         return overloaded;

@@ -43,7 +43,7 @@ public abstract sealed class WorkerScheduler permits SingleThreadWorkerScheduler
      */
     private final WorkerTimerQueue timers = new WorkerTimerQueue();
 
-    /** The number of background tasks (agents) that are registered with this scheduler. */
+    /** The number of agents that are registered with this scheduler. */
     private int agents;
 
     /** The head of the ready queue, which is linked through {@link Handle#next}. */
@@ -83,9 +83,7 @@ public abstract sealed class WorkerScheduler permits SingleThreadWorkerScheduler
         }
     }
 
-    /**
-     * Ensures that a background task (agent) that has just become ready gets a thread. The caller must hold the lock.
-     */
+    /** Ensures that an agent that has just become ready gets a thread. The caller must hold the lock. */
     void onReady() {
         if (!dispatchesLater.getAsBoolean()) {
             dispatch();
@@ -116,8 +114,8 @@ public abstract sealed class WorkerScheduler permits SingleThreadWorkerScheduler
     }
 
     /**
-     * Ensures that the background task (agent) checks for work again, and returns whether it was added to the ready
-     * queue. The caller must hold the lock.
+     * Ensures that the agent checks for work again, and returns whether it was added to the ready queue. The caller
+     * must hold the lock.
      */
     private boolean signal(Handle handle, long now) {
         handle.signalled = true;
@@ -158,9 +156,9 @@ public abstract sealed class WorkerScheduler permits SingleThreadWorkerScheduler
     }
 
     /**
-     * Returns a background task (agent) to the pool after it has run. The agent is removed if it has finished, is
-     * queued again if it has more work, and otherwise sleeps. The caller must hold the lock, and must ensure that some
-     * thread then checks the ready queue and the timers.
+     * Returns an agent to the pool after it has run. The agent is removed if it has finished, is queued again if it has
+     * more work, and otherwise sleeps. The caller must hold the lock, and must ensure that some thread then checks the
+     * ready queue and the timers.
      */
     final void settle(Handle handle) {
         handle.runner = null;
@@ -186,8 +184,7 @@ public abstract sealed class WorkerScheduler permits SingleThreadWorkerScheduler
     }
 
     /**
-     * Wakes the next background task (agent) whose timer has expired, and returns whether there was one. The caller
-     * must hold the lock.
+     * Wakes the next agent whose timer has expired, and returns whether there was one. The caller must hold the lock.
      */
     final boolean maybeFireTimer(long now) {
         Handle handle = timers.earliest();
@@ -217,7 +214,7 @@ public abstract sealed class WorkerScheduler permits SingleThreadWorkerScheduler
                 LOGGER.error("an error handler failed on {}", cause, failure);
             } catch (Throwable ignored) {
                 // Even logging failed, probably because the heap is full. Ignore that, because this thread must keep
-                // running the other background tasks (agents).
+                // running the other agents.
             }
         }
     }
@@ -245,8 +242,8 @@ public abstract sealed class WorkerScheduler permits SingleThreadWorkerScheduler
         private volatile boolean withdrawn;
 
         /**
-         * The thread that has taken the background task (agent) from the ready queue and has not yet returned it to the
-         * pool. Written under the lock.
+         * The thread that has taken the agent from the ready queue and has not yet returned it to the pool. Written
+         * under the lock.
          */
         private volatile @Nullable Thread runner;
 
@@ -273,17 +270,14 @@ public abstract sealed class WorkerScheduler permits SingleThreadWorkerScheduler
             this.onError = onError;
         }
 
-        /**
-         * Ensures that the background task (agent) checks for work again. Any thread may call this after it has queued
-         * work.
-         */
+        /** Ensures that the agent checks for work again. Any thread may call this after it has queued work. */
         public void wake() {
             wake(true);
         }
 
         /**
-         * Ensures that the background task (agent) checks for work again. If {@code dispatch} is false, no thread is
-         * woken, and the caller must ensure that the ready queue is processed.
+         * Ensures that the agent checks for work again. If {@code dispatch} is false, no thread is woken, and the
+         * caller must ensure that the ready queue is processed.
          */
         void wake(boolean dispatch) {
             // The caller has just added work to the agent's queue, using only a release write. Without a full fence,
@@ -300,8 +294,8 @@ public abstract sealed class WorkerScheduler permits SingleThreadWorkerScheduler
         }
 
         /**
-         * Runs the background task (agent) by calling its {@code doWork} method repeatedly. Stops when the agent has no
-         * more work, after a millisecond, or after {@code maxCalls} calls. Never throws.
+         * Runs the agent by calling its {@code doWork} method repeatedly. Stops when the agent has no more work, after
+         * a millisecond, or after {@code maxCalls} calls. Never throws.
          */
         void turn(int maxCalls) {
             try {
@@ -336,16 +330,13 @@ public abstract sealed class WorkerScheduler permits SingleThreadWorkerScheduler
             return maxSleepNanos >= FOREVER_NANOS ? FOREVER_NANOS : maxSleepNanos - Math.floorMod(now, maxSleepNanos);
         }
 
-        /** Removes the background task (agent) after one more call of {@code doWork}. Does not wait. */
+        /** Removes the agent after one more call of {@code doWork}. Does not wait. */
         public void finish() {
             finishing = true;
             wake();
         }
 
-        /**
-         * Removes the background task (agent) without a further call of {@code doWork}. Does not wait for a call in
-         * progress.
-         */
+        /** Removes the agent without a further call of {@code doWork}. Does not wait for a call in progress. */
         public void withdraw() {
             withdrawn = true;
             wake();
@@ -388,7 +379,7 @@ public abstract sealed class WorkerScheduler permits SingleThreadWorkerScheduler
             }
         }
 
-        /** Returns the thread that is running the background task (agent), or null. */
+        /** Returns the thread that is running the agent, or null. */
         public @Nullable Thread runner() {
             return runner;
         }

@@ -91,8 +91,8 @@ public final class MemstoreOptions extends MemberOptions {
         RaftBuilder<MapCommand, Boolean, S> builder = Raft.builder(store, MapCommand.CODEC, MapCommand.RESULT);
         settings(config).accept(builder);
         builder.olderMembers(olderMembers)
-                // Deletions and conditional writes require data format version (level) 2, so they are refused until all
-                // members run a release that can decode them.
+                // Deletions and conditional writes require level 2, so they are refused until all members run a release
+                // that can decode them.
                 .commandLevel(command -> command instanceof PutOrDeleteCommand ? 2 : 0)
                 .commandCheck(command -> check(command, store))
                 .maxEntryBytes(maxEntryBytes)

@@ -146,8 +146,8 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, S
 
     /**
      * Returns the request to apply for a log entry, after checking it for fields that this version does not know. If
-     * the entry's data format version (level) is below {@code STRICT_LEVEL}, such fields are dropped, because the
-     * leader that accepted the request ignored them too. From that level on, they make this method throw.
+     * the entry's level is below {@code STRICT_LEVEL}, such fields are dropped, because the leader that accepted the
+     * request ignored them too. From that level on, they make this method throw.
      */
     private static Request applicable(Request request, EntryInfo entry) {
         if (!(request instanceof Request.Partial partial)) {

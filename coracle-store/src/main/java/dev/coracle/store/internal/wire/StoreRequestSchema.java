@@ -72,7 +72,7 @@ final class StoreRequestSchema {
     private static final class Message {
         final String name;
 
-        /** The field declarations, in ascending order of data format version. */
+        /** The field declarations, in ascending order of format level. */
         final List<Field> fields = new ArrayList<>();
 
         private @Nullable Slot[] byNumber = {};
@@ -108,10 +108,7 @@ final class StoreRequestSchema {
     private final Map<Long, Message> requests = new LinkedHashMap<>();
     private int highestLevel;
 
-    /**
-     * Starts the definitions of a data format version (level). Fields that are added after this call belong to that
-     * version.
-     */
+    /** Starts the definitions of a level. Fields that are added after this call belong to that version. */
     StoreRequestSchema level(int level) {
         Check.that(level > highestLevel, "level %d follows %d", level, highestLevel);
         highestLevel = level;

@@ -22,8 +22,8 @@ public final class Wire {
     public static final int MAX_ENTRY_BYTES = MAX_REQUEST_BYTES + 1024;
 
     /**
-     * The first data format version at which leaders refuse requests with unknown fields, instead of appending them to
-     * the Raft log.
+     * The first format level at which leaders refuse requests with unknown fields, instead of appending them to the
+     * Raft log.
      */
     public static final int STRICT_LEVEL = 5;
 

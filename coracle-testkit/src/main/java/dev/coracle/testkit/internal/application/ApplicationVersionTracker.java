@@ -21,8 +21,8 @@ public final class ApplicationVersionTracker {
     private static final int EARLY_COMMANDS = 16;
 
     /**
-     * The Coracle data format version (format level) that some simulated commands require. The value is 5 because from
-     * that version on, the requirement is stored in a different encoding, which needs testing.
+     * The Coracle level that some simulated commands require. The value is 5 because from that version on, the
+     * requirement is stored in a different encoding, which needs testing.
      */
     private static final int LEVEL = 5;
 
@@ -42,8 +42,8 @@ public final class ApplicationVersionTracker {
     private int used;
 
     /**
-     * Commands that require this application version or a later one also require Coracle's data format version
-     * {@link #LEVEL}. This field is set before any such command is created.
+     * Commands that require this application version or a later one also require Coracle's format level {@link #LEVEL}.
+     * This field is set before any such command is created.
      */
     private int firstWithLevel = Integer.MAX_VALUE;
 
@@ -72,8 +72,8 @@ public final class ApplicationVersionTracker {
      * Simulates the release of a new application version, which each member runs from its next start on. The new
      * version number is one more than the highest that any applied command has required.
      *
-     * @param withLevel whether commands of the new version, and of later versions, also need Coracle's data format
-     *     version {@link #LEVEL}
+     * @param withLevel whether commands of the new version, and of later versions, also need Coracle's format level
+     *     {@link #LEVEL}
      * @param firstUse runs inside {@code apply}, when the first command of the new version is applied
      */
     public void publish(boolean withLevel, Runnable firstUse) {
@@ -138,7 +138,7 @@ public final class ApplicationVersionTracker {
         return neededBy(command) >= firstWithLevel ? LEVEL : 0;
     }
 
-    /** Wraps a codec so that it also reports the Coracle data format version (format level) that each command needs. */
+    /** Wraps a codec so that it also reports the Coracle level that each command needs. */
     <C> Codec<RequestIdEnvelope<C>> leveled(Codec<RequestIdEnvelope<C>> codec) {
         return new Codec.Leveled<>() {
             @Override
@@ -160,8 +160,7 @@ public final class ApplicationVersionTracker {
 
     /**
      * Called when the member on a host applies a command. Notes that the command's application version is now in use.
-     * Reports a violation if the member's application version or the cluster's data format version is too low for the
-     * command.
+     * Reports a violation if the member's application version or the cluster's format level is too low for the command.
      */
     void onApplied(SimulatedMachine host, RequestIdEnvelope<?> command, EntryInfo entry) {
         int level = entry.requiredLevel();

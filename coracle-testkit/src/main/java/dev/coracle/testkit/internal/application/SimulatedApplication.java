@@ -342,8 +342,8 @@ public final class SimulatedApplication<C, R extends @Nullable Object, S extends
     }
 
     /**
-     * A wrapper that lets a workload's state machine use effects (events, timers and messages). Commands fired by
-     * timers are not client requests, so they have the request number 0.
+     * A wrapper that lets a workload's state machine use effects. Commands fired by timers are not client requests, so
+     * they have the request number 0.
      */
     private final class ActiveMachine extends Machine
             implements ActiveStateMachine<RequestIdEnvelope<C>, RequestIdEnvelope<R>> {

@@ -35,8 +35,8 @@ final class BankEventConsumer {
     void receive(Event<Booking> event) {
         Booking line = event.value();
         GroupIncarnation author = ledger.authorOf(line);
-        // Check whether the group had produced events, messages or timers before it was restored. If it had not, it
-        // counts as a new event source, like a newly created group.
+        // Check whether the group had produced effects before it was restored. If it had not, it counts as a new event
+        // source, like a newly created group.
         boolean hadEffects = author.lastEvent != null
                 || (!author.journal.isEmpty()
                         && !ledger.authorOf(author.journal.get(0)).equals(author));

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * only if an administrative operation or the cluster's status has reported it. Thread-safe.
  */
 final class BankInvariantChecker implements AdminOperationListener {
-    /** A deleted group, with the pending events, messages and timers that the deletion reported as dropped. */
+    /** A deleted group, with the pending effects that the deletion reported as dropped. */
     private record Deleted(GroupIncarnation life, List<EffectsStatus.Backlog> backlogs, long timers) {}
 
     private final Consumer<String> diary;

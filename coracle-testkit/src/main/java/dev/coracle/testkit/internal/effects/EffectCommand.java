@@ -11,17 +11,14 @@ import java.nio.ByteBuffer;
  *     other group for a message or refund
  * @param sequence the sequence number among a group's timers, or among the messages of one kind between two groups
  * @param hops the maximum length of the chain of further timers and messages that this command may cause
- * @param seed the random seed that selects the command's events, messages and timers
+ * @param seed the random seed that selects the command's effects
  */
 public record EffectCommand(Kind kind, int subject, int sequence, int hops, int seed) {
     /** The kinds of command. Each is encoded as its ordinal. */
     public enum Kind {
         /** An ordinary client command. */
         WORK,
-        /**
-         * A client command that produces events, messages or timers and is then refused, so that they must all be
-         * discarded.
-         */
+        /** A client command that produces effects and is then refused, so that they must all be discarded. */
         DOOMED,
         /**
          * A client command that sends a burst of messages to the next group; {@code sequence} gives their number. The
@@ -45,7 +42,7 @@ public record EffectCommand(Kind kind, int subject, int sequence, int hops, int 
 
     public static final Codec<EffectCommand> CODEC = Codec.of(EffectCommand::encode, EffectCommand::decode);
 
-    /** A command that has no side effects (events, messages and timers). */
+    /** A command that has no effects. */
     public static final EffectCommand NOTHING = new EffectCommand(Kind.WORK, 0, 0, 0, 0);
 
     /** Validates this command, and refuses half of the commands of kind {@code UNWANTED}. */

@@ -29,9 +29,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state machine that counts the events, messages and timers that it produces, and checks each timer, message and
- * idempotency key against those counts. The counts are part of the replicated state, so the checks also work after a
- * snapshot or restore. Each command returns the number of commands applied so far.
+ * A state machine that counts the effects that it produces, and checks each timer, message and idempotency key against
+ * those counts. The counts are part of the replicated state, so the checks also work after a snapshot or restore. Each
+ * command returns the number of commands applied so far.
  */
 public class EffectCountingStateMachine implements StateMachine<EffectCommand, Long> {
     public static final Topic<Emitted> TOPIC = Topic.of("counts", Emitted.CODEC);
@@ -83,7 +83,7 @@ public class EffectCountingStateMachine implements StateMachine<EffectCommand, L
      * Creates the state machine for a group.
      *
      * @param marksDisk whether the state machine should implement {@code DiskStateMachine}, which makes the host treat
-     *     its state as stored on disk. Ignored for groups that produce no events, messages or timers
+     *     its state as stored on disk. Ignored for groups that produce no effects
      */
     public static EffectCountingStateMachine of(Rules rules, int group, boolean marksDisk) {
         return group >= rules.layout.active()

@@ -5,9 +5,8 @@ import dev.coracle.effects.Returned;
 import java.util.Optional;
 
 /**
- * Describes the Raft groups in a simulation of events, messages and timers. The groups are numbered from 0. The shards
- * come first, followed by one group that only receives messages. A standalone member counts as one shard that sends no
- * messages.
+ * Describes the Raft groups in a simulation of effects. The groups are numbered from 0. The shards come first, followed
+ * by one group that only receives messages. A standalone member counts as one shard that sends no messages.
  *
  * @param shards the number of shards, or 0 for a standalone member
  */

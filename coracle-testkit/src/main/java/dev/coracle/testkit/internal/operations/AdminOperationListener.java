@@ -24,14 +24,14 @@ public interface AdminOperationListener {
     void afterChange(String group);
 
     /**
-     * Called when a group has been deleted. {@code dropped} describes the pending events, messages and timers that were
-     * lost, or is null if there were none.
+     * Called when a group has been deleted. {@code dropped} describes the pending effects that were lost, or is null if
+     * there were none.
      */
     void onDeleted(String group, @Nullable EffectsStatus dropped);
 
     /**
-     * Called when a group has been deleted, but it is unknown which of its events, messages and timers were lost.
-     * Either the deletion could not determine that, or its response was lost.
+     * Called when a group has been deleted, but it is unknown which of its effects were lost. Either the deletion could
+     * not determine that, or its response was lost.
      */
     void onDeletedInDoubt(String group);
 
@@ -49,7 +49,7 @@ public interface AdminOperationListener {
 
     /**
      * Called after the faulty release has been rolled back. {@code warned} names the groups that warned of a mismatch:
-     * the events, messages or timers that they computed differed from those recorded in their logs.
+     * the effects that they computed differed from those recorded in their logs.
      */
     void afterTrial(Set<String> warned);
 

@@ -49,8 +49,8 @@ record DeploymentOperations(
     }
 
     /**
-     * Deploys a faulty release on one host, and then rolls it back. The release changes the side effects (events,
-     * messages and timers) of commands that are already in the log.
+     * Deploys a faulty release on one host, and then rolls it back. The release changes the effects of commands that
+     * are already in the log.
      */
     boolean deployMistake(int machine, SplittableRandom random) {
         return groups.withEverything(() -> {
@@ -80,16 +80,16 @@ record DeploymentOperations(
                 // Repair the replicas that refuse to run after the rollback. They refuse because an earlier leader of
                 // their group ran the faulty release, under the same version number as the correct release.
                 stoppedOn(machine).forEach(repairs::mend);
-                // Some replicas do not carry out their effects (events, messages and timers), because they started from
-                // a snapshot that the faulty release wrote. Replace those replicas.
+                // Some replicas do not carry out their effects, because they started from a snapshot that the faulty
+                // release wrote. Replace those replicas.
                 fleet.sightings().stream()
                         .filter(replica -> replica.machine() == machine && replica.withholdsEffects())
                         .forEach(repairs::replace);
                 List<RaftStatus> unready = fleet.unready(machine);
                 if (unready.toString().contains("start the previous one")
                         && stoppedOn(machine).isEmpty()) {
-                    // The host is not ready, because one of its replicas computed wrong events, messages or timers.
-                    // That replica has since moved to another host, so a restart makes this host ready.
+                    // The host is not ready, because one of its replicas computed wrong effects. That replica has since
+                    // moved to another host, so a restart makes this host ready.
                     fleet.restart(machine);
                 }
                 return unready;
@@ -104,13 +104,13 @@ record DeploymentOperations(
 
     /**
      * Deploys a faulty release on a host without changing the version number, and has that host create new replicas.
-     * The new replicas replay old commands, for which the faulty release may compute different events, messages or
-     * timers. Checks that no replica becomes ready if that has happened.
+     * The new replicas replay old commands, for which the faulty release may compute different effects. Checks that no
+     * replica becomes ready if that has happened.
      */
     private void tryOnNewReplicas(int machine, ApplicationRelease wrong, SplittableRandom random) {
-        // Record each group's commit index, to check later that the committed entries still produce the same events,
-        // messages and timers. Skip this if a faulty release was deployed earlier, because even the existing voters may
-        // then fail that check.
+        // Record each group's commit index, to check later that the committed entries still produce the same effects.
+        // Skip this if a faulty release was deployed earlier, because even the existing voters may then fail that
+        // check.
         Map<String, Long> past = fleet.hadMistake()
                 ? Map.of()
                 : fleet.sightings().stream()
@@ -148,8 +148,8 @@ record DeploymentOperations(
 
     /**
      * Checks that a faulty release has not changed the outcome of old commands on a machine. The log records digests of
-     * the events, messages and timers that commands produce. No ready replica may report a digest mismatch for an entry
-     * that was committed before the deployment.
+     * the effects that commands produce. No ready replica may report a digest mismatch for an entry that was committed
+     * before the deployment.
      *
      * @param past the commit index of each group before the faulty release was deployed
      */
@@ -167,9 +167,9 @@ record DeploymentOperations(
     }
 
     /**
-     * Checks whether a replica warns that the events, messages and timers that it computed do not match their digests
-     * in the log, at or before {@code index}. A mismatch at or before the replica's snapshot index is ignored, because
-     * a snapshot from the leader may have replaced the wrong state.
+     * Checks whether a replica warns that the effects that it computed do not match their digests in the log, at or
+     * before {@code index}. A mismatch at or before the replica's snapshot index is ignored, because a snapshot from
+     * the leader may have replaced the wrong state.
      */
     private static boolean differsUpTo(RaftStatus replica, long index) {
         Matcher warning = LAST_DIFFERING.matcher(replica.warnings().toString());

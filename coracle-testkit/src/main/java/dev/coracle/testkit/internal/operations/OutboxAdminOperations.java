@@ -81,8 +81,8 @@ record OutboxAdminOperations(
     }
 
     /**
-     * Returns descriptions of the events, messages and timers that are still pending in any group. As a side effect,
-     * resumes publishing in each group that suspended it after a restore or recovery.
+     * Returns descriptions of the effects that are still pending in any group. As a side effect, resumes publishing in
+     * each group that suspended it after a restore or recovery.
      */
     List<String> pending() {
         List<String> pending = new ArrayList<>();

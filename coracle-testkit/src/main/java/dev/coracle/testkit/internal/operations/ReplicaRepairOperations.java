@@ -51,9 +51,9 @@ record ReplicaRepairOperations(
     }
 
     /**
-     * Repairs a group after a new release has changed the events, messages or timers that old log entries produce. A
-     * replica that detects such a change suspends their delivery. This method follows the documented procedure: it
-     * takes snapshots on the unaffected replicas, and then repairs each affected one.
+     * Repairs a group after a new release has changed the effects that old log entries produce. A replica that detects
+     * such a change suspends their delivery. This method follows the documented procedure: it takes snapshots on the
+     * unaffected replicas, and then repairs each affected one.
      */
     void renew(String group, SplittableRandom random) {
         waiting.untilNone("renewing " + group, () -> {
@@ -69,9 +69,7 @@ record ReplicaRepairOperations(
         });
     }
 
-    /**
-     * Makes one attempt to repair a replica that is running but has stopped delivering its events, messages and timers.
-     */
+    /** Makes one attempt to repair a replica that is running but has stopped delivering its effects. */
     void replace(ClusterHostManager.Sighting replica) {
         String group = replica.status().name();
         waiting.attempt(

@@ -47,7 +47,7 @@ public final class EffectSimulation implements SeededSimulationRun {
     private static final long MEAN_PAUSE_NANOS = 25_000_000;
     private static final long MAX_SKEW_MILLIS = 2_000;
 
-    /** A small limit on the total size of pending events, messages and timers. About twenty of them fit. */
+    /** A small limit on the total size of pending effects. About twenty of them fit. */
     private static final long TIGHT_BYTES = 3_000;
 
     private static final int FLOOD_MESSAGES = 40;
@@ -243,10 +243,7 @@ public final class EffectSimulation implements SeededSimulationRun {
         }
     }
 
-    /**
-     * Waits until all pending side effects (events, messages and timers) have been carried out, and then compares the
-     * members' states.
-     */
+    /** Waits until all pending effects have been carried out, and then compares the members' states. */
     private void settle() {
         long untilNanos =
                 processes.time().plus(SimulationTimeouts.RECOVERY_LIMIT).toNanos();

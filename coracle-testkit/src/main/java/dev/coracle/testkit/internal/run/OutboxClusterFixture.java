@@ -38,10 +38,7 @@ interface OutboxClusterFixture {
 
     RaftClient<EffectCommand, Long> client(int group);
 
-    /**
-     * Returns the administrative API for a group's side effects (events, messages and timers). Its calls run in the
-     * remote client's process.
-     */
+    /** Returns the administrative API for a group's effects. Its calls run in the remote client's process. */
     EffectsControl control(int group);
 
     /** Closes the remote clients, for example because a restore has replaced the cluster that they know. */

@@ -178,10 +178,7 @@ public final class SimProcess {
         hostObserver = observer;
     }
 
-    /**
-     * Starts a simulated thread that runs one of a host's background tasks (an agent). Returns an action that stops the
-     * thread.
-     */
+    /** Starts a simulated thread that runs one of a host's agents. Returns an action that stops the thread. */
     Runnable startAgent(Agent agent, String group, Clock clock, long restNanos, Consumer<Throwable> onError) {
         AgentTurns turns = new AgentTurns(agent, group, clock, restNanos, onError);
         turns.keepsTimer = true;
