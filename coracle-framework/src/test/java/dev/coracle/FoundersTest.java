@@ -115,7 +115,7 @@ class FoundersTest {
     void silenceAndStrangersMeanWaitingAndTheErrorsSayForWhom() throws Exception {
         cluster.start("other", builder -> builder.raftAddress(founders.get(1)).kind(ClusterKind.STORE));
         var waiting = start("pod0", 0, FoundersTest::hurry);
-        awaitAnswer(0, "not a member yet", "waits for " + founders.get(1), "runs a store", founders.get(2));
+        awaitAnswer(0, "not a member yet", "is waiting for " + founders.get(1), "runs a store", founders.get(2));
 
         endWaits();
         assertThatThrownBy(waiting::get)

@@ -42,8 +42,8 @@ class InMemoryTest {
         Raft<String, Long, Journal> leader = Cluster.leaderOf(rafts);
         rafts.remove(leader);
         cluster.stop(Cluster.nameOf(leader.id()));
-        assertThat(rafts.get(0).propose("without one").join()).isEqualTo(31);
-        expected.add("without one");
+        assertThat(rafts.get(0).propose("a cluster needs at least one").join()).isEqualTo(31);
+        expected.add("a cluster needs at least one");
 
         // It gets a snapshot, since nobody keeps entries before one.
         Cluster.leaderOf(rafts).snapshot().join();

@@ -154,7 +154,7 @@ class MessagesTest {
 
         RaftHost restored = start(2, builder -> builder);
         send(restored, "a", "send b - three");
-        awaitProblem(restored, "a", "different moments");
+        awaitProblem(restored, "a", "different points in time");
         assertThat(applied(restored, "b")).containsExactly("one");
         try (HostClient console =
                 HostClient.builder().addresses(restored.raftAddress()).open()) {

@@ -135,7 +135,7 @@ class ClusterCommandTest {
             assertThat(run(null, "backup", file + "2", at)).isOne();
             assertThat(run(null, "backup", file + "2", at, authority, "--key=" + key))
                     .isEqualTo(2);
-            assertThat(err.toString()).contains("--cert and --key belong together");
+            assertThat(err.toString()).contains("--cert and --key must be used together");
             assertThat(run(null, "backup", file + "2", at, "--key=" + key)).isEqualTo(2);
             assertThat(err.toString()).contains("need --cacert");
             assertThat(run(null, "backup", file + "2", at, "--cacert=" + root.resolve("none")))

@@ -112,7 +112,7 @@ class DeploymentTest {
         Member last = storePod(set, 2);
         members.add(last);
         moveAndStart(List.of(last));
-        until("a pod says for whom it waits", () -> last.printed().matches("(?s).*waits for store-0.*store-1.*"));
+        until("a pod says for whom it waits", () -> last.printed().matches("(?s).*is waiting for store-0.*store-1.*"));
         assertThat(ask("GET", last, "/health/live")).isPresent();
         assertThat(ask("GET", last, "/health/ready")).isEmpty();
 

@@ -167,7 +167,7 @@ class OperatingGuideTest {
         String recover = commands.next();
         assertThat(recover).isEqualTo("./coracle cluster recover data1");
         assertThat(run("echo | " + recover, 1)).contains("its last entry: term ", "nothing was changed");
-        assertThat(run("echo data1 | " + recover, 0)).contains("done: start the member as ever");
+        assertThat(run("echo data1 | " + recover, 0)).contains("done: start the member as usual");
         start("./coracle store --raft-address 127.0.0.1:60061 --data-dir data1 --companions 127.0.0.1:60062");
         assertThat(addAVisit("60061")).isEqualTo(3);
         assertThat(run("./coracle cluster members --at 127.0.0.1:60061", 0)).matches("1 .* leader");

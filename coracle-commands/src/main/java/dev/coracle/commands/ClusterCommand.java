@@ -402,7 +402,7 @@ public final class ClusterCommand implements Runnable {
             if (options.publishes()) {
                 survivor.releasePublishers();
             }
-            out.println("done: start the member as ever, then let others join it");
+            out.println("done: start the member as usual, then let others join it");
         }
     }
 }

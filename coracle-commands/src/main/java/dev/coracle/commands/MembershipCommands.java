@@ -466,7 +466,7 @@ final class MembershipCommands {
             if (reports.stream()
                     .anyMatch(report -> report.member().id() == id && (report.isAnswered() || report.isOld()))) {
                 throw new CommandFailedException(ClusterStatusFormatter.name(id) + " at " + lost.address()
-                        + " answers: add the new member first, then remove this one");
+                        + " still answers: add the new member first, then remove this one");
             }
             List<Member> others = reports.stream()
                     .map(MemberReport::member)

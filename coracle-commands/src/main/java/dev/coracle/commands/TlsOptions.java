@@ -69,7 +69,7 @@ final class TlsOptions {
         if (certificate != null) {
             tls.certificate(readable("--cert", certificate), key == null ? certificate : readable("--key", key));
         } else if (key != null) {
-            throw new IllegalArgumentException("--cert and --key belong together: name both files");
+            throw new IllegalArgumentException("--cert and --key must be used together: name both files");
         }
         if (passwordFile != null) {
             tls.passwordFile(readable("--key-password-file", passwordFile));

@@ -103,7 +103,7 @@ record UnusedPropertyDetector(
                 .names();
         if (setting.equals("keepKeys") && !entities.isEmpty()) {
             return " on the entities " + entities + "; use EntityType.keepKeys"
-                    + (isRefusedTime ? ". Other types take only a time from 10m to 365d from it" : "");
+                    + (isRefusedTime ? ". Other types use it only if it is from 10m to 365d" : "");
         }
         if ((!OF_MACHINE.contains(setting) && !isRefusedTime)
                 || (setting.equals("acceptCodecShape") && !entities.isEmpty())) {
@@ -119,7 +119,7 @@ record UnusedPropertyDetector(
         }
         return " on the types " + types
                 + (isRefusedTime
-                        ? ": they take only a time from 10m to 365d from it; use GroupType.keepKeys"
+                        ? ": they use it only if it is from 10m to 365d; use GroupType.keepKeys"
                         : ", only on a state machine bean; use the methods of GroupType");
     }
 

@@ -86,7 +86,7 @@ class PodsLongTest {
                         .mapToObj(pod -> address(pod) + " shop-" + pod + ".shop")
                         .toList());
         start(2);
-        awaitOutput(2, "has no data, and it waits for shop-0.shop");
+        awaitOutput(2, "has no data, and it is waiting for shop-0.shop");
         start(1);
         start(0);
         awaitVoters("1, 2, 3");

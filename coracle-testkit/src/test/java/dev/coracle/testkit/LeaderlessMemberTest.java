@@ -95,11 +95,11 @@ class LeaderlessMemberTest {
         }
         List<String> warnings = lines.list.stream()
                 .map(ILoggingEvent::getFormattedMessage)
-                .filter(line -> line.contains("has known no leader for"))
+                .filter(line -> line.contains("has had no leader for"))
                 .toList();
         assertThat(warnings).as("%s", warnings).hasSizeBetween(3, 5);
         assertThat(warnings.get(0))
-                .startsWith("node 1 has known no leader for 1")
-                .contains("node 2 at ", "node 3 at ", "takes no writes: no answer from ", ". A majority");
+                .startsWith("node 1 has had no leader for 1")
+                .contains("node 2 at ", "node 3 at ", "cannot accept writes: no answer from ", ". A majority");
     }
 }

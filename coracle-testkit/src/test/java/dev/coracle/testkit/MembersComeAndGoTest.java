@@ -362,7 +362,7 @@ class MembersComeAndGoTest {
         cluster.isolate(leader);
         RaftException failure = failure(change);
         assertThat(failure.certainty()).isEqualTo(RaftException.Certainty.UNKNOWN);
-        assertThat(failure).hasMessageContaining("applied in part");
+        assertThat(failure).hasMessageContaining("partly applied");
         cluster.mend();
         done(member(leader).remove(going));
     }

@@ -246,7 +246,7 @@ public final class HostedGroupAdminClient {
                                                 ? "there is no group \"" + name
                                                         + "\"; the name of a shard ends with its number, as in carts/0"
                                                 : hosts.address() + " knows no group \"" + name
-                                                        + "\", and reaches no leader of the hosts, or they have not recorded it yet");
+                                                        + "\", and cannot reach the leader of the hosts, or they have not recorded it yet");
                             }
                             return new Located(hosts, reply.found().get(0));
                         }));

@@ -239,7 +239,7 @@ public final class BootstrapDiscovery implements AutoCloseable {
      * one. It also appears in the error if the member's start is interrupted.
      */
     public void waitFor(String what) {
-        status = "it waits for " + what;
+        status = "it is waiting for " + what;
         port.setStatus(status);
         long sinceNanos = world.clock().nanoTime() - loggedNanos;
         if (sinceNanos >= (status.equals(loggedStatus) ? MAX_LOG_INTERVAL_NANOS : MIN_LOG_INTERVAL_NANOS)) {

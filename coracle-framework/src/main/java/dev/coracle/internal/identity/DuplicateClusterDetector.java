@@ -96,8 +96,7 @@ public final class DuplicateClusterDetector {
             throw new StartException(
                     StartException.Kind.IDENTITY,
                     settings.name("dataDirectory") + ": the founder in " + directory.path()
-                            + " has stopped because another cluster takes it for one of its own. "
-                            + advice(settings, other));
+                            + " has stopped because another cluster claims it as a member. " + advice(settings, other));
         }
         directory.setFounder(false);
     }

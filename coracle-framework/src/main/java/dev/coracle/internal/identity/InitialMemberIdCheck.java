@@ -99,7 +99,7 @@ public final class InitialMemberIdCheck {
         }
         int all = others.size() + 1;
         return "a new cluster needs " + (needed == others.size() ? "all " : (needed + 1) + " of its ") + all
-                + " first members to start; waiting for "
+                + " initial members to start; waiting for "
                 + remaining().stream()
                         .map(member -> MemberIds.nameOf(member.id()) + " at " + member.address())
                         .collect(Collectors.joining(", "));

@@ -56,7 +56,7 @@ public final class LeadershipHandover {
                 reply.failed(
                         failure.kind() == Failure.Kind.NOT_LEADER
                                 ? ReplyCallbackFactory.refused("term: " + MemberIds.nameOf(node.id())
-                                        + " does not lead in term " + Long.toUnsignedString(term))
+                                        + " is not the leader in term " + Long.toUnsignedString(term))
                                 : failure);
             }
         });
@@ -92,9 +92,10 @@ public final class LeadershipHandover {
 
     private void logHandOver(Failure outcome) {
         if (outcome.kind() == Failure.Kind.NOT_LEADER) {
-            log.event("{} has handed over to {}", MemberIds.nameOf(node.id()), MemberIds.nameOf(outcome.leader()));
+            log.event(
+                    "{} transferred leadership to {}", MemberIds.nameOf(node.id()), MemberIds.nameOf(outcome.leader()));
         } else {
-            log.event("{} has not handed over: {}", MemberIds.nameOf(node.id()), outcome.text());
+            log.event("{} could not transfer leadership: {}", MemberIds.nameOf(node.id()), outcome.text());
         }
     }
 }

@@ -178,14 +178,13 @@ public final class MembershipChangeRunner {
             return NewVoterQuorumCheck.retryable("the configuration is joint and must be left first");
         }
         if (change.voters().isEmpty()) {
-            return ReplyCallbackFactory.refused("no voter would be left, and without one there is no cluster");
+            return ReplyCallbackFactory.refused("no voter would be left, but a cluster needs at least one");
         }
         long removed = removedVoters(change);
         int voters = change.before().voters().size();
         if (removed > 1 && 2 * removed >= voters && local.rules().waitsForSilentVoters()) {
             return ReplyCallbackFactory.refused("changes: " + removed + " of " + voters
-                    + " voters would be removed at once, which is half of them or more;"
-                    + " remove them one after the other");
+                    + " voters would be removed together, which is half of them or more; remove them one at a time");
         }
         String refusal =
                 local.rules().releaseRefusal(VoterChange.without(change.losing(), goal.unawaited()), change.voters());
@@ -376,8 +375,8 @@ public final class MembershipChangeRunner {
             reply.failed(new Failure(
                     Failure.Kind.UNKNOWN,
                     failure.leader(),
-                    "the change is applied in part (members: "
-                            + local.replica().membership().text() + "), repeat it to complete it: " + failure.text()));
+                    "the change was partly applied (members: "
+                            + local.replica().membership().text() + "), retry to complete it: " + failure.text()));
         }
     }
 }

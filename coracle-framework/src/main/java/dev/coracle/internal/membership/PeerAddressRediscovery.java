@@ -177,7 +177,7 @@ public final class PeerAddressRediscovery {
                 .map(voter -> MemberIds.nameOf(voter) + " at " + contacts.addressOf(voter))
                 .collect(Collectors.joining(", "));
         LOG.warn(
-                "{} has known no leader for {} s, and takes no writes: {}",
+                "{} has had no leader for {} s, and cannot accept writes: {}",
                 MemberIds.nameOf(node.id()),
                 TimeUnit.NANOSECONDS.toSeconds(now - leaderlessSinceNanos),
                 unreachable.isEmpty()

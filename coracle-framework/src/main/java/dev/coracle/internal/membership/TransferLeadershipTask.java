@@ -39,7 +39,7 @@ public record TransferLeadershipTask(long target) implements LeaderTaskWithoutRe
             if (members.configuration().voters().contains(target)) {
                 local.transferOnRequest(target, deadlineNanos, ReplyCallbackFactory.withoutResult(reply));
             } else {
-                reply.failed(ReplyCallbackFactory.refused("id: " + Long.toUnsignedString(target) + " is no voter"));
+                reply.failed(ReplyCallbackFactory.refused("id: " + Long.toUnsignedString(target) + " is not a voter"));
             }
         });
     }

@@ -302,7 +302,7 @@ public final class RaftifyLeaderProxy {
         if (target == id) {
             reply.done(VoidResult.DONE);
         } else if (!replica.membership().configuration().voters().contains(target)) {
-            reply.failed(ReplyCallbackFactory.refused("id: " + Long.toUnsignedString(target) + " is no voter"));
+            reply.failed(ReplyCallbackFactory.refused("id: " + Long.toUnsignedString(target) + " is not a voter"));
         } else {
             requestTransfer(target, deadlineNanos, reply);
         }

@@ -88,7 +88,7 @@ public final class ClusterProblemReporter {
                         Collectors.mapping(
                                 report -> MemberIds.nameOf(report.member().id()), Collectors.joining(", ")))));
         if (reports.stream().noneMatch(MemberReport::isAnswered)) {
-            found.add("no member has told its status, so it is unknown whether the cluster works");
+            found.add("no member has reported its status, so it is unknown whether the cluster works");
         } else if (followers.isEmpty()) {
             found.add(
                     "no member knows a leader, and nothing can be written: a majority of the voters must run and reach"

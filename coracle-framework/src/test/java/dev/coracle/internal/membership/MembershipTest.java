@@ -732,12 +732,12 @@ class MembershipTest {
         other.transferLeadership(other.id()).join();
         until("it leads", () -> leader.leader().map(Member::id).orElse(0L) == other.id());
         long term = other.status().term();
-        assertThatThrownBy(() -> leader.stepDown(term).join()).hasMessageContaining("does not lead");
+        assertThatThrownBy(() -> leader.stepDown(term).join()).hasMessageContaining("is not the leader");
         other.stepDown(term).join();
         until(
                 "there is a leader again",
                 () -> other.status().term() > term && other.leader().isPresent());
-        assertThatThrownBy(() -> first.transferLeadership(9).join()).hasMessageContaining("9 is no voter");
+        assertThatThrownBy(() -> first.transferLeadership(9).join()).hasMessageContaining("9 is not a voter");
         assertThatThrownBy(() -> first.leaveJoint().join()).hasMessageContaining("not joint");
     }
 }

@@ -76,7 +76,7 @@ class ReportedVitalsTest {
         MemberReport refusal = MemberStatusRpc.silent(Member.voter(1, "a.example:1"), "refused");
         assertThat(MemberReport.problems(List.of(refusal)))
                 .containsExactly(
-                        "no member has told its status, so it is unknown whether the cluster works",
+                        "no member has reported its status, so it is unknown whether the cluster works",
                         "node 1 does not answer: refused");
     }
 

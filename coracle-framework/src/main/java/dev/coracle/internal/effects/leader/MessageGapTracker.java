@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * of this group's messages was delivered last. Thread-safe.
  */
 public final class MessageGapTracker {
-    private static final String GAP = "the two groups are from different moments";
+    private static final String GAP = "the two groups are from different points in time";
 
     static final String RECIPIENT_GONE =
             GAP + ": the sender was restored or recovered, and the recipient is gone. Restore the recipient"

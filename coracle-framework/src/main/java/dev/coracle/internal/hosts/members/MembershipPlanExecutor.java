@@ -65,7 +65,9 @@ final class MembershipPlanExecutor {
 
     List<String> warnings() {
         String reason = failure;
-        return reason == null ? List.of() : List.of("the group's members do not follow the hosts yet: " + reason);
+        return reason == null
+                ? List.of()
+                : List.of("the group's members do not match its assigned hosts yet: " + reason);
     }
 
     void setLeading(boolean value) {
@@ -155,9 +157,8 @@ final class MembershipPlanExecutor {
                     if (error == null) {
                         next.run();
                     } else {
-                        reply.failed(
-                                ReplyCallbackFactory.refused("the new replica on " + MemberIds.nameOf(target.host())
-                                        + " does not keep up: " + RpcClientUtils.text(error)));
+                        reply.failed(ReplyCallbackFactory.refused("the new replica on "
+                                + MemberIds.nameOf(target.host()) + " is lagging: " + RpcClientUtils.text(error)));
                     }
                 });
     }

@@ -71,7 +71,7 @@ public final class HostFreeCapacityCalculator {
                                 + text(MIN_DISK_BYTES) + " must remain free"
                         : text(needed.heapBytes()) + " in its heap: its replicas take " + text(replicaHeapBytes(host))
                                 + " of " + text(room.heapBytes()) + ", and the limit is " + MAX_HEAP_PERCENT + " %")
-                + (reservedBytes == 0 ? "" : ", while other replicas bring " + text(reservedBytes));
+                + (reservedBytes == 0 ? "" : ", while incoming replicas need " + text(reservedBytes));
     }
 
     private long heapLeft(long host) {

@@ -164,7 +164,7 @@ public record HostZonesAndCapacities(
         } else if (lacks(host, type)) {
             return MemberIds.nameOf(host) + " has no type \"" + type + "\"";
         }
-        return profile.shortage().isEmpty() ? null : MemberIds.nameOf(host) + " has no room: " + profile.shortage();
+        return profile.shortage().isEmpty() ? null : MemberIds.nameOf(host) + " has no capacity: " + profile.shortage();
     }
 
     /**

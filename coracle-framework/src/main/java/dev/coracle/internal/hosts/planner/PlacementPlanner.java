@@ -323,7 +323,7 @@ public final class PlacementPlanner {
                             group.traits().type(), type -> hostInfo.agreedReplicas(state.hosts(), type))
                     .orElse(assignment == null ? 0 : assignment.replicas());
             if (isMovedWithoutLeader(group, replicas)) {
-                obstacles.add("\"" + group.name() + "\" has a move that cannot end: " + whyNoLeader(group));
+                obstacles.add("\"" + group.name() + "\" has a move that cannot complete: " + whyNoLeader(group));
             }
             if (group.target() == 0) {
                 if (replicas > 0) {

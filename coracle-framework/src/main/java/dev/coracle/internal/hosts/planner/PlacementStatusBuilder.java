@@ -124,8 +124,8 @@ public record PlacementStatusBuilder(GroupCatalogueState state, HostZonesAndCapa
             if (!silent.isEmpty()
                     && !state.hosts().contains(host)
                     && survey.figuresOf(host).awaitsVote()) {
-                obstacles.add(MemberIds.nameOf(host) + " gets no vote, and so no replicas, while the hosts " + silent
-                        + " do not answer. Start them, or remove them as lost");
+                obstacles.add(MemberIds.nameOf(host) + " cannot become a voter or receive replicas while the hosts "
+                        + silent + " do not answer. Start them, or run `cluster remove ID --lost` for each");
             }
         }
         state.deletions().pending().forEach((name, deletion) -> {

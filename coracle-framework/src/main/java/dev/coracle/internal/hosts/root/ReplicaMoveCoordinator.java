@@ -168,7 +168,7 @@ public final class ReplicaMoveCoordinator {
         } catch (RuntimeException e) {
             // Report an exception from the planner as a warning, instead of letting it stop this host. The next leader
             // of the root group would hit the same bug and stop too, and so on.
-            List<String> failure = List.of("no replicas move, since the planning has failed with " + e);
+            List<String> failure = List.of("replicas cannot move, because planning failed with " + e);
             if (!failure.equals(warnings)) {
                 LOG.error("the planning of moves has failed", e);
             }
@@ -205,9 +205,9 @@ public final class ReplicaMoveCoordinator {
                         : List.of(
                                 obstacles.get(0),
                                 obstacles.size() - 1
-                                        + " more obstacles keep groups from their hosts; `cluster placement` lists them"));
+                                        + " more problems block the placement of replicas; `cluster placement` lists them"));
         if (overview.state().paused() && timing.nanoTime() - pausedNanos >= LONG_PAUSE_NANOS) {
-            all.add("moves have been paused for over an hour; `cluster resume-moves` ends that");
+            all.add("moves have been paused for over an hour; run `cluster resume-moves` to resume them");
         }
         return all;
     }
@@ -241,7 +241,7 @@ public final class ReplicaMoveCoordinator {
                     PlacementLogger.onStep(
                             step,
                             overview.survey(),
-                            overview.plan().reasons().getOrDefault(name, "the hosts that vote have changed"));
+                            overview.plan().reasons().getOrDefault(name, "the voting hosts have changed"));
                 }
             }
         });

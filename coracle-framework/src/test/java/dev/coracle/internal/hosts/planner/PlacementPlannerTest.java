@@ -240,7 +240,7 @@ class PlacementPlannerTest {
         settle();
         assertThat(shares()).containsExactly(0, 8, 8, 0, 8);
         assertThatThrownBy(() -> planner().move(catalogue.state().group("carts/0"), 2, 4))
-                .hasMessageContaining("node 4 has no room: it is full");
+                .hasMessageContaining("node 4 has no capacity: it is full");
     }
 
     @Test
@@ -441,7 +441,7 @@ class PlacementPlannerTest {
                 .hasMessageContaining("\"carts/1\" fits on no other host");
         apply(new Rearrange(planner().plan(Map.of()).due()));
         assertThatThrownBy(() -> planner().move(catalogue.state().require("carts/3"), 1, 4))
-                .hasMessageContainingAll("no room for 30 MiB in its heap", "other replicas bring 30 MiB");
+                .hasMessageContainingAll("no room for 30 MiB in its heap", "incoming replicas need 30 MiB");
         settle();
         assertThat(shares()).endsWith(1);
         assertThat(status().isSettled()).isTrue();
@@ -512,7 +512,9 @@ class PlacementPlannerTest {
         silent.addAll(List.of(1L, 2L));
         leaderless.add(1L);
         assertThat(status().obstacles().toString())
-                .contains("\"orders\" has a move that cannot end: it has no leader", "node 5 gets no vote");
+                .contains(
+                        "\"orders\" has a move that cannot complete: it has no leader",
+                        "node 5 cannot become a voter or receive");
     }
 
     @Test

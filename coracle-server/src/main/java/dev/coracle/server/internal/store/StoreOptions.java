@@ -94,7 +94,7 @@ public final class StoreOptions extends MemberOptions {
             // Warn instead of failing, because an operator may set such a low limit on purpose, to stop the store from
             // growing.
             ServerLoggers.STORE.warn(
-                    "--max-state-bytes: {} bytes leave hardly any room: even one lock may be refused as full. A number"
+                    "--max-state-bytes: {} bytes is very small: even one lock may be refused as full. A number"
                             + " without a unit counts bytes; write a size such as 256MiB",
                     maxStateBytes);
         }

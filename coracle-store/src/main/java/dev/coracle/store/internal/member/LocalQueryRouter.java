@@ -187,7 +187,7 @@ final class LocalQueryRouter {
         // and they are routed to the leader.
         open.forEach(answer -> answer.completeExceptionally(StoreErrorMessagePrefix.STARTING.exception()));
         if (now) {
-            LOG.warn("this process's member does not keep up, so its locks, watches and reads use the leader");
+            LOG.warn("this process's member is lagging, so its locks, watches and reads use the leader");
         } else {
             LOG.info("this process's member has caught up");
         }
