@@ -1,5 +1,6 @@
 package dev.coracle;
 
+import dev.coracle.effects.ClientEnvironment;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.Once;
 import dev.coracle.internal.application.ExceptionCatchingRequestObserver;
@@ -432,6 +433,11 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
     public <T extends @Nullable Object> CompletableFuture<T> call(
             C request, DecidingStateMachine.Mode mode, @Nullable Duration timeout, Function<R, T> reader) {
         return commands.call(request, mode, timeout == null ? commands.timeout() : timeout, reader);
+    }
+
+    /** Returns this client's clock, timer and futures. For Coracle's own modules; applications do not need this method. */
+    public ClientEnvironment environment() {
+        return commands.environment();
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.coracle.entities;
 
+import dev.coracle.Consistency;
 import dev.coracle.HostClient;
 import dev.coracle.RaftHost;
 import dev.coracle.entities.internal.client.EntityClient;
@@ -7,6 +8,7 @@ import dev.coracle.entities.internal.client.EntityShardRouter;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -62,7 +64,7 @@ public interface Entities<S> {
     static <S> Entities<S> ofCopy(HostClient client, EntityType<S> type, String group) {
         return new EntityClient<>(
                 EntitySchema.of(type),
-                EntityShardRouter.toOne(client.client(group, ShardGroupTypeFactory.ofClient(type.name()))::call),
+                EntityShardRouter.toCopy(client.client(group, ShardGroupTypeFactory.ofClient(type.name()))),
                 null);
     }
 
@@ -91,4 +93,49 @@ public interface Entities<S> {
      * of the host or client.
      */
     Entities<S> withTimeout(Duration timeout);
+
+    /**
+     * Returns a client for the same entities whose reads have the given consistency. The default is
+     * {@link Consistency#LINEARIZABLE}. Commands and {@link EntityRef#await} are not affected.
+     *
+     * <p>With {@link Consistency#STALE}, a host serves {@link EntityRef#find}, {@link #list} and {@link #where} from its
+     * own replicas, even without a majority. A process without a usable replica asks the leader. A {@link Query} always
+     * runs on the leader, and is never stale.
+     */
+    default Entities<S> withConsistency(Consistency consistency) {
+        Objects.requireNonNull(consistency, "consistency");
+        return this;
+    }
+
+    /**
+     * Selects the entities whose state has the given value in a field. This method sends no request. An
+     * {@linkplain EntityType#index index} makes the search faster, and does not change its result.
+     *
+     * @param field the name of a field of the state, or a path through nested records such as {@code customer.id}. The
+     *     field must be a string, whole number, boolean, enum, UUID, date or time, or an {@code Optional} of one
+     * @param value the value to compare with, or {@code Optional.empty()} to select fields that are empty or null
+     * @throws IllegalArgumentException if there is no such field, or if the field or the value has the wrong type
+     */
+    default Selection<S> where(String field, Object value) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not implement where");
+    }
+
+    /**
+     * The entities that {@link Entities#where} has selected. Implementations are thread-safe.
+     *
+     * @param <S> the type of the entities' state
+     */
+    interface Selection<S> {
+        /**
+         * Lists the matching entities in the order of their keys, as {@link Entities#list} does. Without a complete
+         * index, each shard is scanned in several requests, and the timeout applies to each of them. Cancelling the
+         * future stops the scan.
+         *
+         * @param after the key after which the page starts, or an empty string for the first page
+         * @param limit the maximum number of entries
+         * @return a future that completes with one page of entities
+         * @throws InvalidKeyException if {@code after} is neither empty nor a valid key
+         */
+        CompletableFuture<Page<String, S>> list(String after, int limit);
+    }
 }

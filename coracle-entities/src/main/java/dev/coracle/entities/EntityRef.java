@@ -1,13 +1,15 @@
 package dev.coracle.entities;
 
 import dev.coracle.effects.Once;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reference to one entity, through which commands and queries are sent. All requests are linearizable, including
- * those that are refused. Implementations are thread-safe. Later versions may add methods.
+ * A reference to one entity, through which commands and queries are sent. By default, all requests are linearizable,
+ * including those that are refused. Implementations are thread-safe. Later versions may add methods.
  *
  * <p>A failed future completes with a {@code RaftException}, which tells whether a command may have taken effect. Use
  * {@link Refusal#in} to find out whether the entity refused the request.
@@ -54,4 +56,21 @@ public interface EntityRef<S> {
      * @return a future that completes with the state, or with an empty optional if the entity does not exist
      */
     CompletableFuture<Optional<S>> find();
+
+    /**
+     * Waits until the entity exists and its state satisfies a condition. The first state that is tested includes every
+     * command that had completed before this call. Later states may be skipped, so wait for a condition that stays
+     * true. The wait holds no thread, continues after a leader change, and ends if the future is cancelled.
+     *
+     * <p>The future fails with a {@code RaftException} of kind {@code TIMED_OUT} after the timeout, and of kind
+     * {@code OVERLOADED} if the host or client already has 10,000 waits for the entity's shard. If the condition throws,
+     * the future fails with that exception.
+     *
+     * @param condition a test of the state. It runs on the callback threads of the host or client, and must not block
+     * @param timeout the maximum time to wait, greater than 0
+     * @return a future that completes with a committed state that satisfies the condition
+     */
+    default CompletableFuture<S> await(Predicate<? super S> condition, Duration timeout) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not implement await");
+    }
 }

@@ -57,6 +57,18 @@ public interface EntityType<S> {
     /** Returns a copy of this entity type with the given tables added. */
     EntityType<S> tables(Table<?, ?>... tables);
 
+    /**
+     * Returns a copy of this entity type with an index that speeds up {@link Entities#where} for the given field. The
+     * shards build a new index in the background, and delete an index that is no longer declared.
+     *
+     * @param field the name of a field of the state, or a path through nested records such as {@code customer.id}
+     * @throws IllegalArgumentException if {@code where} does not support the field, if the field already has an index,
+     *     or if the type already has 16 indexes
+     */
+    default EntityType<S> index(String field) {
+        return EntitySchema.of(this).withIndex(field);
+    }
+
     /** Returns a copy of this entity type whose commands may {@linkplain Entity#start start} tasks of the given type. */
     default EntityType<S> task(Task<S, ?> task) {
         return EntitySchema.of(this).withTask(task);

@@ -80,7 +80,8 @@ public final class TestEntities {
 
     /**
      * Returns a client for the entities of the given type, to pass to the code under test. The client's futures are
-     * already complete when they are returned.
+     * already complete when they are returned, except that of {@link EntityRef#await}, which a later command or
+     * {@link #advance} may complete.
      */
     public <S> Entities<S> entities(EntityType<S> type) {
         return new EntityClient<>(EntitySchema.of(type), shards.router(type.name()), null);

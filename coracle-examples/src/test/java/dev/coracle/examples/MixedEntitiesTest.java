@@ -4,6 +4,7 @@ import static dev.coracle.examples.TillParticipant.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.coracle.Consistency;
 import dev.coracle.HostClient;
 import dev.coracle.StartException;
 import dev.coracle.commands.ClusterCommand;
@@ -151,6 +152,24 @@ class MixedEntitiesTest {
                 .containsPattern("2 of 2 shards done, \\d+ values read, [1-9]\\d* rewritten, 0 failed")
                 .contains("All declarations of former schemas can be deleted.");
         assertThat(released.perform("rows", pairs.get(0).payee)).isEqualTo("[3, 64, 32, 1]");
+    }
+
+    @ParameterizedTest(allowZeroInvocations = true)
+    @MethodSource("dev.coracle.examples.ReleasedEntitiesTest#releases")
+    void newKindsOfReadsGetARightAnswerOrAClearError(Path version) throws Exception {
+        startCluster(version, false);
+        released.perform("open", "ann");
+        Entities<Account> accounts = Entities.of(operator, Account.TYPE);
+        Account ann = accounts.of("ann").find().join().orElseThrow();
+
+        for (Consistency consistency : Consistency.values()) {
+            Entities<Account> reader = accounts.withConsistency(consistency);
+            assertThat(reader.of("ann").find().join()).contains(ann);
+            assertThat(reader.list("", 10).join().values()).containsExactly(ann);
+            assertThatThrownBy(reader.where("cents", 0).list("", 10)::join).hasMessageContaining("upgrade all hosts");
+        }
+        assertThatThrownBy(accounts.of("ann").await(account -> false, PATIENCE)::join)
+                .hasMessageContaining("upgrade all hosts");
     }
 
     /** Starts hosts 1 and 3 on the release. Host 2 starts with an empty directory on either version. */

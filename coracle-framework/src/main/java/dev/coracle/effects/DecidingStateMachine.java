@@ -5,7 +5,9 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,7 +49,21 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
          * A read-only call that writes nothing to the log. The state machine handles it through the
          * {@code QueryableStateMachine} interface.
          */
-        QUERY
+        QUERY,
+        /** A {@link #QUERY} with the consistency level {@code LEASE}. */
+        LEASE_QUERY,
+        /**
+         * A {@link #QUERY} that the caller's own host serves from its replica, which may be outdated. Without a usable
+         * replica, the leader serves the query.
+         */
+        STALE_QUERY,
+        /** A {@link #QUERY} whose response the state machine may delay. It is not traced, and not counted in metrics. */
+        POLL;
+
+        /** Returns true if calls of this mode are read-only. */
+        public boolean isQuery() {
+            return this == QUERY || this == LEASE_QUERY || this == STALE_QUERY || this == POLL;
+        }
     }
 
     /**
@@ -100,6 +116,12 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
 
         /** Returns the time of the member's monotonic clock, in nanoseconds. */
         long nanoTime();
+
+        /** Runs a task after a delay, unless the member stops first. The task must not block. */
+        default void schedule(Runnable task, long delayNanos) {
+            CompletableFuture.delayedExecutor(delayNanos, TimeUnit.NANOSECONDS, Runnable::run)
+                    .execute(task);
+        }
 
         /** Returns a new random ID that is unique across all members, even after a restore from a backup. */
         UUID uniqueId();
@@ -313,6 +335,14 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
      * thread. For Coracle's own modules; applications do not need this method.
      */
     long receivedBytes();
+
+    /**
+     * Returns whether this replica's state is usable for a {@link Mode#STALE_QUERY}. May be called from any thread. For
+     * Coracle's own modules; applications do not need this method.
+     */
+    default boolean servesStaleQueries() {
+        return false;
+    }
 
     /**
      * Returns the counts of pending work to include in the group's {@link EffectsStatus}. May be called from any

@@ -1,11 +1,13 @@
 package dev.coracle.spring;
 
+import dev.coracle.Consistency;
 import dev.coracle.HostClient;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.EntityRef;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.Page;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +41,17 @@ final class LazyEntityClient<S> implements Entities<S> {
     @Override
     public Entities<S> withTimeout(Duration timeout) {
         return new LazyEntityClient<>(() -> find().withTimeout(timeout));
+    }
+
+    @Override
+    public Entities<S> withConsistency(Consistency consistency) {
+        Objects.requireNonNull(consistency, "consistency");
+        return new LazyEntityClient<>(() -> find().withConsistency(consistency));
+    }
+
+    @Override
+    public Selection<S> where(String field, Object value) {
+        return find().where(field, value);
     }
 
     /**

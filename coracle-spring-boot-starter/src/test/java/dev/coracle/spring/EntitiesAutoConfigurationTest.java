@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.springframework.test.web.servlet.request.MockMvcRequestBuilders.get;
 
 import dev.coracle.Codec;
+import dev.coracle.Consistency;
 import dev.coracle.GroupStatus;
 import dev.coracle.GroupType;
 import dev.coracle.HostClient;
@@ -21,6 +22,7 @@ import dev.coracle.entities.TestEntities;
 import dev.coracle.testsupport.Ports;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
@@ -136,6 +138,16 @@ class EntitiesAutoConfigurationTest {
                                     .isEqualTo(1);
                             assertThat(patient.of("a").call(new Count()).join()).isEqualTo(2);
                             assertThat(remote.notes.list("", 9).join().values()).containsExactly("hello");
+                            for (Caller caller : List.of(local, remote)) {
+                                Entities<String> stale = caller.notes.withConsistency(Consistency.STALE);
+                                assertThat(stale.of("a").find().join()).contains("hello");
+                                assertThat(stale.of("a")
+                                                .await("hello"::equals, Duration.ofMinutes(1))
+                                                .join())
+                                        .isEqualTo("hello");
+                                assertThatThrownBy(() -> stale.where("text", ""))
+                                        .hasMessageContaining("String is not a record");
+                            }
                             assertThat(context.getBean(RaftHost.class).status().groups())
                                     .extracting(GroupStatus::name)
                                     .containsExactlyInAnyOrder("notes/0", "notes/1", "pageCounts/0", "carts/0");

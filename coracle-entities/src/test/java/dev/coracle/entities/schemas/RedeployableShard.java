@@ -72,7 +72,7 @@ final class RedeployableShard implements EntityShardRouter.Shard {
         }
     }
 
-    private final RecordingEffects<ShardRequest> log = new RecordingEffects<>(Instant.EPOCH);
+    final RecordingEffects<ShardRequest> log = new RecordingEffects<>(Instant.EPOCH);
     private final Queue<LocalCall> calls = new ArrayDeque<>();
     private Instant now = Instant.ofEpochSecond(1_000_000);
 

@@ -3,8 +3,10 @@ package dev.coracle.internal.command;
 import dev.coracle.Applied;
 import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
+import dev.coracle.Consistency;
 import dev.coracle.RequestObserver;
 import dev.coracle.SessionId;
+import dev.coracle.effects.ClientEnvironment;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.Once;
 import dev.coracle.internal.base.ReplyCallbackFactory;
@@ -61,11 +63,17 @@ public final class CommandSender<C, R extends @Nullable Object> {
     private final Options<C, R> options;
     private final PendingRequestTracker requests;
     private final CommandVersionGate gate;
+    private final ClientEnvironment environment;
 
     public CommandSender(Options<C, R> options, PendingRequestTracker requests, CommandVersionGate gate) {
         this.options = options;
         this.requests = requests;
         this.gate = gate;
+        environment = new RequestSenderEnvironment(requests);
+    }
+
+    public ClientEnvironment environment() {
+        return environment;
     }
 
     public Duration timeout() {
@@ -169,7 +177,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
     public <T extends @Nullable Object> CompletableFuture<T> call(
             C request, DecidingStateMachine.Mode mode, Duration timeout, Function<R, T> reader) {
         byte[] bytes = options.commands.encode(request);
-        boolean reads = mode == DecidingStateMachine.Mode.QUERY;
+        boolean reads = mode.isQuery();
         if (bytes.length > options.maxEntryBytes) {
             return requests.failed(
                     reads ? RequestObserver.Kind.QUERY : RequestObserver.Kind.COMMAND,
@@ -177,7 +185,9 @@ public final class CommandSender<C, R extends @Nullable Object> {
         }
         long deadlineNanos = requests.deadline(timeout);
         RequestPromise<T> promise = requests.newPromise();
-        PendingRequestTracker.Request<T> pending = requests.newCall(promise, bytes.length, reads, request);
+        PendingRequestTracker.Request<T> pending = mode == DecidingStateMachine.Mode.POLL
+                ? requests.newRequest(promise, bytes.length)
+                : requests.newCall(promise, bytes.length, reads, request);
         if (pending.tryAdmit()) {
             new StateMachineResponseMapper<>(
                             requests.route(),
@@ -192,9 +202,13 @@ public final class CommandSender<C, R extends @Nullable Object> {
     }
 
     private LeaderTask<R> taskOf(byte[] request, DecidingStateMachine.Mode mode) {
-        return mode == DecidingStateMachine.Mode.QUERY
-                ? new QueryTask<>(request, options.results, null, false)
-                : new StateMachineCallTask<>(request, mode, options.results, null);
+        return switch (mode) {
+            case QUERY -> new QueryTask<>(request, options.results, null, false);
+            case LEASE_QUERY -> new QueryTask<>(request, options.results, null, false, Consistency.LEASE);
+            case STALE_QUERY -> new QueryTask<>(request, options.results, null, false, Consistency.STALE);
+            case POLL -> new QueryTask<>(request, options.results, null, true);
+            case SINGLE, REPEATABLE, ADMINISTRATION -> new StateMachineCallTask<>(request, mode, options.results, null);
+        };
     }
 
     @SuppressWarnings("unchecked") // The cast is safe, because forOlderLeader() returns a request of the same type C.

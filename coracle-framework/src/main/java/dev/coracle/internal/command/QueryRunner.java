@@ -17,10 +17,12 @@ import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LongPollResponseCallback;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.node.Failure;
+import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;
 import java.time.Duration;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -127,6 +129,27 @@ public final class QueryRunner<C, R extends @Nullable Object> {
         } finally {
             running = null;
         }
+    }
+
+    /** Returns whether this replica can serve stale queries. One that is still replaying its log or joining cannot. */
+    public boolean servesStaleQueries() {
+        RaftNode started = node.get();
+        return started != null
+                && node.hasReplayed()
+                && started.view().configuration().voters().contains(node.id())
+                && machine instanceof DecidingStateMachine<?, ?> deciding
+                && deciding.servesStaleQueries();
+    }
+
+    /** Runs a query on this replica's applied state, whether or not the replica is the leader. */
+    public void runStale(byte[] query, long deadlineNanos, Reply<R> reply) {
+        Objects.requireNonNull(node.get()).staleRead(deadlineNanos, ReplyCallbackFactory.onDone(reply, index -> {
+            if (servesStaleQueries()) {
+                answer(query, Math.max(0, deadlineNanos - route.nanoTime()), deadlineNanos, reply);
+            } else {
+                reply.failed(ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, "the local replica is not usable"));
+            }
+        }));
     }
 
     private boolean leads() {

@@ -1,6 +1,7 @@
 package dev.coracle.internal.command;
 
 import dev.coracle.Codec;
+import dev.coracle.Consistency;
 import dev.coracle.internal.base.ProtocolErrorPhrase;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -21,8 +22,13 @@ import org.jspecify.annotations.Nullable;
  * @param mayWait whether the query is a long poll; see {@link LeaderTask#mayWait}
  */
 public record QueryTask<R extends @Nullable Object>(
-        byte[] query, Codec<R> results, @Nullable QueryRunner<?, R> runner, boolean mayWait)
+        byte[] query, Codec<R> results, @Nullable QueryRunner<?, R> runner, boolean mayWait, Consistency consistency)
         implements StateMachineRequest<R> {
+    /** Creates a linearizable query. */
+    public QueryTask(byte[] query, Codec<R> results, @Nullable QueryRunner<?, R> runner, boolean mayWait) {
+        this(query, results, runner, mayWait, Consistency.LINEARIZABLE);
+    }
+
     /**
      * Returns the failure for a query that has hung or crashed a member. The failure is not retryable, because the
      * query would harm the next leader too.
@@ -47,7 +53,18 @@ public record QueryTask<R extends @Nullable Object>(
 
     @Override
     public CallKind kind() {
-        return CallKind.QUERY;
+        return consistency == Consistency.LEASE ? CallKind.LEASE_QUERY : CallKind.QUERY;
+    }
+
+    /** Falls back to a linearizable query if the local replica has failed, or if an older leader refuses the RPC. */
+    @Override
+    public @Nullable LeaderTask<R> substituteAfter(Failure failure) {
+        boolean fallsBack = switch (consistency) {
+            case LINEARIZABLE -> false;
+            case LEASE -> failure.kind() == Failure.Kind.REFUSED_CONFIG;
+            case STALE -> failure.kind() == Failure.Kind.NO_LEADER;
+        };
+        return fallsBack ? new QueryTask<>(query, results, runner, mayWait) : null;
     }
 
     @Override
@@ -79,9 +96,11 @@ public record QueryTask<R extends @Nullable Object>(
     public void perform(LeaderTaskContext local, long deadlineNanos, Reply<R> reply) {
         QueryRunner<?, R> machine = Objects.requireNonNull(runner, "a client does not lead");
         long term = local.node().view().term();
-        local.node()
-                .read(
-                        deadlineNanos,
-                        ReplyCallbackFactory.onDone(reply, index -> machine.run(query, term, deadlineNanos, reply)));
+        Reply<Long> run = ReplyCallbackFactory.onDone(reply, index -> machine.run(query, term, deadlineNanos, reply));
+        if (consistency == Consistency.LEASE) {
+            local.node().leaseRead(deadlineNanos, run);
+        } else {
+            local.node().read(deadlineNanos, run);
+        }
     }
 }

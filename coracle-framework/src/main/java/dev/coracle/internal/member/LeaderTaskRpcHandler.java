@@ -1,6 +1,7 @@
 package dev.coracle.internal.member;
 
 import dev.coracle.Codec;
+import dev.coracle.Consistency;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.Once;
 import dev.coracle.internal.application.ApplicationCodeInvoker;
@@ -214,6 +215,7 @@ final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
             case JOIN_TICKET -> ReserveMemberIdTask.read(in);
             case JOIN -> JoinTask.read(in);
             case QUERY -> new QueryTask<>(in.rest(), settings.results, queries, false);
+            case LEASE_QUERY -> new QueryTask<>(in.rest(), settings.results, queries, false, Consistency.LEASE);
             case CALL_MACHINE ->
                 new StateMachineCallTask<>(in.rest(), DecidingStateMachine.Mode.SINGLE, settings.results, decisions);
             case ADMINISTER_MACHINE ->
@@ -281,7 +283,7 @@ final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
         @Override
         public void done(T result) {
             byte[] answer = LeaderTaskCodec.result(task, result, settings.group);
-            if (task.kind() == CallKind.QUERY) {
+            if (task.kind().isQuery()) {
                 responder.answerOrRepeat(answer, Duration.ofNanos(deadlineNanos - route.nanoTime()));
             } else {
                 responder.answer(answer);

@@ -507,6 +507,10 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
                 releaseFiles);
     }
 
+    public QueryRunner<C, R> queries() {
+        return queries;
+    }
+
     public LocalReadService<S> reads() {
         return reads;
     }

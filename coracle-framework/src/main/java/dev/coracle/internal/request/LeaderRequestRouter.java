@@ -1,11 +1,15 @@
 package dev.coracle.internal.request;
 
 import dev.coracle.node.Failure;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** Delivers requests to the leader, and holds ("parks") the requests that are waiting for a retry. Thread-safe. */
 public abstract class LeaderRequestRouter {
+    /** Completes when the router of a client is closed. */
+    public final CompletableFuture<Boolean> closed = new CompletableFuture<>();
+
     private final RequestRetryQueue parked;
     private final AtomicLong attempts = new AtomicLong();
 

@@ -6,6 +6,7 @@ import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.records.CodecSchema;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
@@ -66,6 +67,11 @@ public interface LeaderTask<T extends @Nullable Object> {
      */
     default boolean isBundled() {
         return false;
+    }
+
+    /** Returns another task to send immediately after the given failure, or null to handle the failure as usual. */
+    default @Nullable LeaderTask<T> substituteAfter(Failure failure) {
+        return null;
     }
 
     /** Encodes the task's arguments. */

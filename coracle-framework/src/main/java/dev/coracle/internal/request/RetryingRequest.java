@@ -308,6 +308,13 @@ public final class RetryingRequest<T extends @Nullable Object>
             route.park(this, 0);
             return;
         }
+        LeaderTask<T> substitute = task.substituteAfter(failure);
+        if (substitute != null && !hasEnded()) {
+            task = substitute;
+            lastFailure = failure;
+            route.park(this, 0);
+            return;
+        }
         if (hasEnded() || !mayRetry(failure)) {
             end(failure, false);
             return;

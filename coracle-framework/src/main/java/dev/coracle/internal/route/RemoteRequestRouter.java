@@ -123,5 +123,6 @@ public final class RemoteRequestRouter extends LeaderRequestRouter {
     public void close() {
         parked().stopAll(notRunning());
         overruns().check();
+        closed.complete(true);
     }
 }

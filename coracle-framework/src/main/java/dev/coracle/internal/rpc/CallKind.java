@@ -87,6 +87,8 @@ public enum CallKind {
      * fields that the caller does not know.
      */
     RESULT_SHAPE(24, Role.CLIENT, Purpose.PRECONDITION),
+    /** Runs a query like {@link #QUERY}, but lets the leader rely on its lease. */
+    LEASE_QUERY(25, Role.CLIENT, Purpose.STATE_ACCESS),
     /**
      * Performs a step of a verification, which compares the members' states. The request either prepares the receiver
      * for the verification, or asks for the receiver's progress and the digest of its state.
@@ -303,6 +305,10 @@ public enum CallKind {
 
     public Role role() {
         return role;
+    }
+
+    public boolean isQuery() {
+        return this == QUERY || this == LEASE_QUERY;
     }
 
     /** Returns whether a member serves this call even when it is refusing ordinary client calls because of overload. */

@@ -1,5 +1,6 @@
 package dev.coracle.entities.internal.client;
 
+import dev.coracle.Consistency;
 import dev.coracle.effects.DecidingStateMachine.Mode;
 import dev.coracle.effects.Once;
 import dev.coracle.entities.Command;
@@ -10,27 +11,53 @@ import dev.coracle.entities.Query;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.SchemaVersion;
+import dev.coracle.entities.internal.schema.StateField;
 import dev.coracle.entities.internal.schema.VersionedCodec;
 import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Entities} by encoding commands and queries, and sending each to the shard of its entity. */
 public final class EntityClient<S> implements Entities<S> {
+    /** Waits are capped at this time, so that their deadlines cannot overflow. */
+    private static final Duration MAX_WAIT = Duration.ofDays(365);
+
     private final EntitySchema<S> schema;
     private final SchemaVersion version;
     private final EntityShardRouter router;
     private final @Nullable Duration timeout;
+    private final Mode reads;
+
+    /** For each field that has been searched, the set {@link FieldSelection#comparable}. */
+    private final Map<String, Set<Long>> comparableSchemas;
 
     public EntityClient(EntitySchema<S> schema, EntityShardRouter router, @Nullable Duration timeout) {
+        this(schema, router, timeout, Mode.QUERY, new ConcurrentHashMap<>());
+    }
+
+    private EntityClient(
+            EntitySchema<S> schema,
+            EntityShardRouter router,
+            @Nullable Duration timeout,
+            Mode reads,
+            Map<String, Set<Long>> comparableSchemas) {
         this.schema = schema;
         version = schema.version();
         this.router = router;
         this.timeout = timeout;
+        this.reads = reads;
+        this.comparableSchemas = comparableSchemas;
     }
 
     @Override
@@ -44,7 +71,7 @@ public final class EntityClient<S> implements Entities<S> {
                         router,
                         new ShardRequest.ListStates(
                                 after, limit, schema.states().checksum(), version.state.schema.id),
-                        Mode.QUERY,
+                        reads,
                         timeout,
                         version.state::read,
                         limit)
@@ -52,11 +79,33 @@ public final class EntityClient<S> implements Entities<S> {
     }
 
     @Override
+    public Entities.Selection<S> where(String path, Object value) {
+        StateField field = StateField.of(version.state.schema, path);
+        Set<Long> comparable = comparableSchemas.computeIfAbsent(
+                path, absent -> new CopyOnWriteArraySet<>(Set.of(version.state.schema.id)));
+        return new FieldSelection<>(router, version.state, field, field.textOf(value), comparable, reads, timeout);
+    }
+
+    @Override
+    public Entities<S> withConsistency(Consistency consistency) {
+        Mode mode = switch (Objects.requireNonNull(consistency, "consistency")) {
+            case LINEARIZABLE -> Mode.QUERY;
+            case LEASE -> Mode.LEASE_QUERY;
+            case STALE -> Mode.STALE_QUERY;
+        };
+        return new EntityClient<>(schema, router, timeout, mode, comparableSchemas);
+    }
+
+    @Override
     public Entities<S> withTimeout(Duration value) {
+        return new EntityClient<>(schema, router, requirePositive(value), reads, comparableSchemas);
+    }
+
+    private static Duration requirePositive(Duration value) {
         if (value.isNegative() || value.isZero()) {
             throw new IllegalArgumentException("timeout: " + value + " must be greater than 0");
         }
-        return new EntityClient<>(schema, router, value);
+        return value;
     }
 
     private final class Ref implements EntityRef<S> {
@@ -95,7 +144,8 @@ public final class EntityClient<S> implements Entities<S> {
         public <R extends @Nullable Object> CompletableFuture<R> query(Query<S, R> query) {
             return send(
                     query,
-                    Mode.QUERY,
+                    // A query that hangs must not block every replica.
+                    reads == Mode.STALE_QUERY ? Mode.QUERY : reads,
                     (bytes, result) -> new ShardRequest.Ask(key, bytes, result.plain.checksum(), result.schema.id));
         }
 
@@ -112,14 +162,24 @@ public final class EntityClient<S> implements Entities<S> {
 
         @Override
         public CompletableFuture<Optional<S>> find() {
-            return router.request(
-                    shard,
-                    new ShardRequest.Find(key, schema.states().checksum(), version.state.schema.id),
-                    Mode.QUERY,
-                    timeout,
-                    answer -> answer.orThrow().length == 0
-                            ? Optional.empty()
-                            : Optional.of(version.state.<S>read(answer.value(), answer)));
+            return router.request(shard, findRequest(), reads, timeout, this::stateIn);
+        }
+
+        @Override
+        public CompletableFuture<S> await(Predicate<? super S> condition, Duration limit) {
+            Objects.requireNonNull(condition, "condition");
+            Duration capped = requirePositive(limit).compareTo(MAX_WAIT) > 0 ? MAX_WAIT : limit;
+            return router.connectionTo(shard).await(new EntityWait<S>(findRequest(), this::stateIn, condition, capped));
+        }
+
+        private ShardRequest.Find findRequest() {
+            return new ShardRequest.Find(key, schema.states().checksum(), version.state.schema.id);
+        }
+
+        private Optional<S> stateIn(ShardResponse answer) {
+            return answer.orThrow().length == 0
+                    ? Optional.empty()
+                    : Optional.of(version.state.<S>read(answer.value(), answer));
         }
 
         @Override

@@ -1,5 +1,6 @@
 package dev.coracle.entities.internal.client;
 
+import dev.coracle.RaftClient;
 import dev.coracle.RaftException;
 import dev.coracle.Shards;
 import dev.coracle.effects.DecidingStateMachine;
@@ -27,6 +28,28 @@ public final class EntityShardRouter {
                 DecidingStateMachine.Mode mode,
                 @Nullable Duration timeout,
                 Function<ShardResponse, T> reader);
+
+        default <S> CompletableFuture<S> await(EntityWait<S> wait) {
+            throw new UnsupportedOperationException("this connection only sends requests");
+        }
+    }
+
+    private record ClusterShard(RaftClient<ShardRequest, ShardResponse> client) implements Shard {
+        @Override
+        public <T extends @Nullable Object> CompletableFuture<T> call(
+                ShardRequest request,
+                DecidingStateMachine.Mode mode,
+                @Nullable Duration timeout,
+                Function<ShardResponse, T> reader) {
+            return client.call(request, mode, timeout, reader);
+        }
+
+        @Override
+        public <S> CompletableFuture<S> await(EntityWait<S> wait) {
+            // Waiters share their reads, so they must expect the same schema.
+            Object key = List.of(ShardWaiters.class, wait.read().schema());
+            return ((ShardWaiters) client.environment().attachment(key, () -> new ShardWaiters(client))).add(wait);
+        }
     }
 
     private final List<Shard> shards;
@@ -39,11 +62,15 @@ public final class EntityShardRouter {
 
     public static EntityShardRouter to(Shards<ShardRequest, ShardResponse> set) {
         return new EntityShardRouter(
-                set.all().stream().<Shard>map(client -> client::call).toList(), set::indexOf);
+                set.all().stream().<Shard>map(ClusterShard::new).toList(), set::indexOf);
     }
 
     public static EntityShardRouter toOne(Shard shard) {
         return new EntityShardRouter(List.of(shard), key -> 0);
+    }
+
+    public static EntityShardRouter toCopy(RaftClient<ShardRequest, ShardResponse> client) {
+        return toOne(new ClusterShard(client));
     }
 
     int shards() {
@@ -64,24 +91,45 @@ public final class EntityShardRouter {
             DecidingStateMachine.Mode mode,
             @Nullable Duration timeout,
             Function<ShardResponse, T> reader) {
+        return connectionTo(shard)
+                .<T>call(request, mode, timeout, answer -> EntityShardRouter.<T>decode(answer, mode, reader));
+    }
+
+    Shard connectionTo(int shard) {
         HandlerExecutionScope.refuseRequestInside();
-        return shards.get(shard).<T>call(request, mode, timeout, answer -> {
-            try {
-                return reader.apply(answer);
-            } catch (IllegalArgumentException e) {
-                throw mode == DecidingStateMachine.Mode.QUERY
-                        ? RequestFailureReason.of(
-                                        RequestFailureReason.Kind.UNDECODABLE,
-                                        "this process cannot decode the answer; try again with a version that can: "
-                                                + e.getMessage())
-                                .exception()
-                        : new RaftException(
-                                RaftException.Kind.RESULT_GONE,
-                                RaftException.Certainty.UNKNOWN,
-                                null,
-                                "the request succeeded, but this process cannot decode its result: " + e.getMessage(),
-                                e);
-            }
-        });
+        return shards.get(shard);
+    }
+
+    /** Returns a request's failure, with a clearer message if the leader does not know the request. */
+    static RaftException explainOlderLeader(String operation, Throwable thrown) {
+        RaftException failure = RaftException.of(thrown);
+        return String.valueOf(failure.getMessage()).matches(".*: there is no type (FieldSearch|ChangePoll): .*")
+                ? new RaftException(
+                        RaftException.Kind.REFUSED,
+                        RaftException.Certainty.NOT_DONE,
+                        null,
+                        operation + ": a shard's leader runs an earlier release of Coracle; upgrade all hosts first",
+                        failure)
+                : failure;
+    }
+
+    static <T extends @Nullable Object> T decode(
+            ShardResponse answer, DecidingStateMachine.Mode mode, Function<ShardResponse, T> reader) {
+        try {
+            return reader.apply(answer);
+        } catch (IllegalArgumentException e) {
+            throw mode.isQuery()
+                    ? RequestFailureReason.of(
+                                    RequestFailureReason.Kind.UNDECODABLE,
+                                    "this process cannot decode the answer; try again with a version that can: "
+                                            + e.getMessage())
+                            .exception()
+                    : new RaftException(
+                            RaftException.Kind.RESULT_GONE,
+                            RaftException.Certainty.UNKNOWN,
+                            null,
+                            "the request succeeded, but this process cannot decode its result: " + e.getMessage(),
+                            e);
+        }
     }
 }

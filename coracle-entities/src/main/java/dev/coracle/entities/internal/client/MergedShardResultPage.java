@@ -28,10 +28,16 @@ record MergedShardResultPage<V>(List<Page.Entry<byte[], V>> rows, boolean hasMor
             @Nullable Duration timeout,
             BiFunction<byte[], ShardResponse, V> values,
             int limit) {
-        return IntStream.range(0, router.shards())
-                .mapToObj(shard -> router.<MergedShardResultPage<V>>request(
-                        shard, request, mode, timeout, answer -> read(answer, values)))
-                .reduce((some, others) -> some.thenCombine(others, (one, other) -> one.merge(other, limit)))
+        return merge(
+                IntStream.range(0, router.shards())
+                        .mapToObj(shard -> router.<MergedShardResultPage<V>>request(
+                                shard, request, mode, timeout, answer -> read(answer, values))),
+                limit);
+    }
+
+    static <V> CompletableFuture<MergedShardResultPage<V>> merge(
+            Stream<CompletableFuture<MergedShardResultPage<V>>> pages, int limit) {
+        return pages.reduce((some, others) -> some.thenCombine(others, (one, other) -> one.merge(other, limit)))
                 .orElseThrow();
     }
 

@@ -18,6 +18,7 @@ public final class RowKeys {
     public static final byte WAITING = 'w';
     public static final byte PARKED = 'p';
     public static final byte SCHEMAS = 'S';
+    public static final byte FIELD_INDEXES = 'X';
 
     // The following key prefixes belong to secondary indexes, which are sorted by time. Each index entry stores the key
     // of the row that it refers to.

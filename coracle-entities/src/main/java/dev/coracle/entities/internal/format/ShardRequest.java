@@ -13,6 +13,8 @@ public sealed interface ShardRequest
         permits Batch,
                 Letter,
                 ExportImportRequest,
+                ChangePoll,
+                FieldSearch,
                 ShardRequest.Call,
                 ShardRequest.Ask,
                 ShardRequest.Find,

@@ -18,6 +18,10 @@ public record ShardResponse(byte[] value, @Nullable RequestFailureReason problem
         Objects.requireNonNull(value, "value");
     }
 
+    public static ShardResponse ofValue(byte[] value) {
+        return new ShardResponse(value, null, null);
+    }
+
     public static ShardResponse of(RequestFailureReason problem) {
         return new ShardResponse(EMPTY.value, problem, null);
     }

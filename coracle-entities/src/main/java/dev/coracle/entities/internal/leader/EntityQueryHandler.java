@@ -1,5 +1,6 @@
 package dev.coracle.entities.internal.leader;
 
+import dev.coracle.entities.internal.format.FieldSearch;
 import dev.coracle.entities.internal.format.RequestFailureReason;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
@@ -14,7 +15,8 @@ import dev.coracle.entities.internal.schema.ShardSchemas;
  * Runs queries against a shard's committed and applied rows. Callers therefore never see changes that the leader has
  * only proposed.
  */
-public record EntityQueryHandler(ShardSchemas schemas, EntityHandlerRunner<?> rules, RowSource applied) {
+public record EntityQueryHandler(
+        ShardSchemas schemas, EntityHandlerRunner<?> rules, RowSource applied, FieldIndexMaintainer indexes) {
     public ShardResponse answer(ShardRequest request) {
         if (request instanceof ShardRequest.Ask ask) {
             ShardResponse outcome = rules.run(ask, applied);
@@ -39,7 +41,9 @@ public record EntityQueryHandler(ShardSchemas schemas, EntityHandlerRunner<?> ru
                     (row, value) ->
                             states.encode(RowValueFormats.STATE.decode(value).value()))));
         }
-        return misdirected(request);
+        return request instanceof FieldSearch search
+                ? new FieldSearchStep(schemas, applied, search).run(indexes)
+                : misdirected(request);
     }
 
     static ShardResponse misdirected(ShardRequest request) {

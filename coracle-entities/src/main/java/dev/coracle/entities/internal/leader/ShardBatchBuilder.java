@@ -50,6 +50,7 @@ public final class ShardBatchBuilder {
     private final ServiceAndTaskHandlerRegistry services;
     private final ShardTaskRunner tasks;
     private final RowSource applied;
+    private final FieldIndexMaintainer indexes;
     private final CrossShardPoisonJobTracker hostSuspects;
     private @Nullable SuspectedPoisonJobTracker suspects;
     private JobQueueScanCursors cursors = new JobQueueScanCursors();
@@ -64,6 +65,7 @@ public final class ShardBatchBuilder {
             ServiceAndTaskHandlerRegistry services,
             ShardTaskRunner tasks,
             RowSource applied,
+            FieldIndexMaintainer indexes,
             CrossShardPoisonJobTracker hostSuspects) {
         this.schemas = schemas;
         recorder = new SchemaHistoryWriter(schemas, group);
@@ -72,6 +74,7 @@ public final class ShardBatchBuilder {
         this.services = services;
         this.tasks = tasks;
         this.applied = applied;
+        this.indexes = indexes;
         this.hostSuspects = hostSuspects;
     }
 
@@ -87,6 +90,7 @@ public final class ShardBatchBuilder {
             recorder.advance(batch, metadata.hasStoredValues(), turn);
             return batch.bytes() > 0 ? Optional.of(batch.toBatch()) : Optional.empty();
         }
+        indexes.begin(batch.rows, turn);
         TimerAndMessageQueue queue = new TimerAndMessageQueue(batch);
         PausedCommandFilter paused = new PausedCommandFilter(batch, hostSuspects.pausedInSetOf(group), schemas.own);
         EntityCallRunner calls = new EntityCallRunner(

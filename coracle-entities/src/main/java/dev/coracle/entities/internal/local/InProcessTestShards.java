@@ -7,6 +7,7 @@ import dev.coracle.effects.Returned;
 import dev.coracle.effects.Topic;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.internal.client.EntityShardRouter;
+import dev.coracle.entities.internal.client.EntityWait;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.RequestFailureReason;
 import dev.coracle.entities.internal.format.ShardRequest;
@@ -26,6 +27,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +44,7 @@ public final class InProcessTestShards {
     private final Queue<Runnable> deliveries = new ArrayDeque<>();
     private final Queue<Runnable> taskAttempts = new ArrayDeque<>();
     private final List<Batch.Emit> events = new ArrayList<>();
+    private final List<TestWaiter<?>> waiters = new ArrayList<>();
     private Instant now;
     private int version;
     private boolean holding;
@@ -91,8 +94,9 @@ public final class InProcessTestShards {
         }
         Instant end = now.plus(time);
         while (now.isBefore(end)) {
-            now = shards.values().stream()
-                    .map(shard -> shard.wakeAt)
+            now = Stream.concat(
+                            shards.values().stream().map(shard -> shard.wakeAt),
+                            waiters.stream().map(TestWaiter::deadline))
                     .filter(end::isAfter)
                     .min(Comparator.naturalOrder())
                     .orElse(end);
@@ -114,6 +118,8 @@ public final class InProcessTestShards {
                 changed = true;
             }
             if (!changed) {
+                List.copyOf(waiters).forEach(waiter -> waiter.check(now));
+                waiters.removeIf(waiter -> waiter.result().isDone());
                 return;
             }
         }
@@ -145,6 +151,14 @@ public final class InProcessTestShards {
             }
         }
 
+        @Override
+        public <S> CompletableFuture<S> await(EntityWait<S> wait) {
+            TestWaiter<S> waiter = new TestWaiter<>(machine, wait, now.plus(wait.timeout()), new CompletableFuture<>());
+            waiters.add(waiter);
+            waiter.check(now);
+            return waiter.result();
+        }
+
         private ShardResponse answer(ShardRequest request, DecidingStateMachine.Mode mode) {
             int bytes = ShardRequest.CODEC.encode(request).length;
             if (bytes > Batch.MAX_BYTES) {
@@ -152,7 +166,7 @@ public final class InProcessTestShards {
                         RequestFailureReason.Kind.TOO_LARGE,
                         "command: " + bytes + " bytes, must not exceed " + Batch.MAX_BYTES));
             }
-            if (mode == DecidingStateMachine.Mode.QUERY) {
+            if (mode.isQuery()) {
                 return machine.query(request);
             }
             TestShardBatchContext.LocalCall call = new TestShardBatchContext.LocalCall(request, mode);

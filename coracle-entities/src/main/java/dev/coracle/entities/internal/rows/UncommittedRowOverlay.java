@@ -1,12 +1,14 @@
 package dev.coracle.entities.internal.rows;
 
 import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.RowKeys;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +23,7 @@ public final class UncommittedRowOverlay implements RowSource {
     private final RowSource source;
     private final NavigableMap<byte[], Batch.Write> writes = new TreeMap<>(Arrays::compareUnsigned);
     private long bytes;
+    private @Nullable Consumer<Batch.Write> stateListener;
 
     public UncommittedRowOverlay(RowSource source) {
         this.source = source;
@@ -50,7 +53,15 @@ public final class UncommittedRowOverlay implements RowSource {
         add(new Batch.Write(key, null));
     }
 
+    /** Sets a listener that sees each change of an entity's state before the change takes effect. */
+    public void beforeStateWrite(Consumer<Batch.Write> listener) {
+        stateListener = listener;
+    }
+
     public void add(Batch.Write write) {
+        if (stateListener != null && write.key()[0] == RowKeys.STATE) {
+            stateListener.accept(write);
+        }
         Batch.Write replaced = writes.put(write.key(), write);
         bytes += bytesOf(write) - (replaced == null ? 0 : bytesOf(replaced));
     }

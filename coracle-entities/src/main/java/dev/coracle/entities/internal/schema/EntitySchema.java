@@ -4,6 +4,7 @@ import dev.coracle.entities.EntityType;
 import dev.coracle.entities.Table;
 import dev.coracle.entities.Task;
 import dev.coracle.entities.internal.conversion.DeclaredSchemaChanges;
+import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * methods that change a setting return a modified copy.
  */
 public final class EntitySchema<S> implements EntityType<S> {
+    /** Limits the index rows that one command adds to a batch. */
+    private static final int MAX_INDEXES = 16;
+
     private final String name;
     private final Class<S> stateClass;
     private final EntityValueCodec<S> states;
@@ -27,6 +32,7 @@ public final class EntitySchema<S> implements EntityType<S> {
     private List<TaskDefinition<?, ?>> listedTasks = List.of();
     private DeclaredSchemaChanges declarations = DeclaredSchemaChanges.NONE;
     private int replicaCount = 3;
+    private List<String> indexedFields = List.of();
     private Duration keyTime = Duration.ofDays(1);
 
     /** Derived on first use, because a type is usually copied several times while it is being defined. */
@@ -58,6 +64,7 @@ public final class EntitySchema<S> implements EntityType<S> {
         copy.listedTasks = listedTasks;
         copy.declarations = declarations;
         copy.replicaCount = replicaCount;
+        copy.indexedFields = indexedFields;
         copy.keyTime = keyTime;
         change.accept(copy);
         return copy;
@@ -91,6 +98,23 @@ public final class EntitySchema<S> implements EntityType<S> {
 
     public List<TaskDefinition<?, ?>> listedTasks() {
         return listedTasks;
+    }
+
+    public EntityType<S> withIndex(String field) {
+        StateField.of(ValueSchema.decode(states.codec().shape()), field);
+        if (indexedFields.contains(field)) {
+            throw new IllegalArgumentException("index: \"" + field + "\" is declared twice; remove one declaration");
+        }
+        if (indexedFields.size() == MAX_INDEXES) {
+            throw new IllegalArgumentException(
+                    "index: \"" + field + "\" exceeds the limit of " + MAX_INDEXES + " indexes; remove another index");
+        }
+        return with(copy -> copy.indexedFields =
+                Stream.concat(indexedFields.stream(), Stream.of(field)).toList());
+    }
+
+    public List<String> indexedFields() {
+        return indexedFields;
     }
 
     @Override

@@ -15,8 +15,10 @@ import dev.coracle.entities.internal.format.ShardMetadata;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.leader.CrossShardPoisonJobTracker;
 import dev.coracle.entities.internal.leader.EntityQueryHandler;
+import dev.coracle.entities.internal.leader.FieldIndexMaintainer;
 import dev.coracle.entities.internal.leader.ShardBatchBuilder;
 import dev.coracle.entities.internal.leader.ShardTaskRunner;
+import dev.coracle.entities.internal.leader.StateChangeFeed;
 import dev.coracle.entities.internal.rows.RowStore;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
 import dev.coracle.entities.internal.schema.EntitySchema;
@@ -42,13 +44,15 @@ public final class ShardState {
     private static final byte[] SCHEMA_HISTORY = RowKeys.schemaHistory();
 
     public final ShardSchemas schemas;
+    final FieldIndexMaintainer indexes;
     private final String group;
     private final RowStore rows;
     private final CrossShardPoisonJobTracker hostSuspects;
 
-    // These three fields are assigned only by setEnvironment, before the replica starts.
+    // These fields are assigned only by setEnvironment, before the replica starts.
     ShardBatchBuilder batcher;
     EntityQueryHandler queries;
+    StateChangeFeed changes;
     ShardTaskRunner tasks;
 
     /** A cached copy of the shard's metadata row. */
@@ -59,6 +63,7 @@ public final class ShardState {
         this.rows = rows;
         this.hostSuspects = hostSuspects;
         schemas = new ShardSchemas(schema);
+        indexes = new FieldIndexMaintainer(schemas, rows);
         setEnvironment(UnitTestShardEnvironment.empty());
     }
 
@@ -69,8 +74,9 @@ public final class ShardState {
         EntityHandlerRunner<?> handlers =
                 new EntityHandlerRunner<>(schemas.type, schemas, group, services, environment::uniqueId);
         tasks = new ShardTaskRunner(schemas, group, rows, environment, services);
-        batcher = new ShardBatchBuilder(schemas, group, handlers, services, tasks, rows, hostSuspects);
-        queries = new EntityQueryHandler(schemas, handlers, rows);
+        batcher = new ShardBatchBuilder(schemas, group, handlers, services, tasks, rows, indexes, hostSuspects);
+        queries = new EntityQueryHandler(schemas, handlers, rows, indexes);
+        changes = new StateChangeFeed(environment);
     }
 
     public ShardMetadata head() {
@@ -84,6 +90,8 @@ public final class ShardState {
     void load() {
         metadata = Objects.requireNonNullElse(rows.get(RowKeys.head(), ShardMetadata.CODEC), ShardMetadata.NONE);
         schemas.load(rows);
+        indexes.load();
+        changes.reset();
         hostSuspects.note(group, metadata.progress());
     }
 
@@ -140,6 +148,8 @@ public final class ShardState {
         }
         hostSuspects.note(group, batch.progress());
         tasks.onApplied(batch);
+        indexes.onApplied(batch);
+        changes.onApplied(batch);
         Map<String, Topic<byte[]>> topics = new HashMap<>();
         for (Batch.Emit emit : batch.events()) {
             effects.emit(topics.computeIfAbsent(emit.topic(), name -> Topic.of(name, ENCODED)), emit.event());

@@ -8,14 +8,18 @@ import dev.coracle.effects.Returned;
 import dev.coracle.effects.SchemaRecordingStateMachine;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.Refusal;
+import dev.coracle.entities.internal.format.ChangePoll;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.RequestFailureReason;
 import dev.coracle.entities.internal.format.ShardCountersAndCursors;
 import dev.coracle.entities.internal.format.ShardFence;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
 /** The state machine of an entity shard, independent of where its rows are stored. */
@@ -56,6 +60,19 @@ public interface ShardStateMachine
     }
 
     @Override
+    default CompletionStage<ShardResponse> queryAsync(ShardRequest request, Duration timeLeft) {
+        return request instanceof ChangePoll poll
+                ? state().changes.poll(poll, timeLeft)
+                : CompletableFuture.completedFuture(query(request));
+    }
+
+    @Override
+    default boolean servesStaleQueries() {
+        return !state().head().fence().isImporting()
+                && state().schemas.recorded().history.versions().contains(state().schemas.own.id);
+    }
+
+    @Override
     default void setEnvironment(DecidingStateMachine.Environment environment) {
         state().setEnvironment(environment);
     }
@@ -63,6 +80,7 @@ public interface ShardStateMachine
     @Override
     default void onLeadership(long term) {
         state().tasks.onLeadership(term);
+        state().changes.reset();
     }
 
     @Override
@@ -129,6 +147,7 @@ public interface ShardStateMachine
                                 .map(ShardFence::reason)
                                 .toList(),
                         pauses.toList(),
+                        state().indexes.warnings(),
                         state().schemas.warnings(),
                         state().tasks.warnings(state().head().progress().tasks()))
                 .flatMap(List::stream)

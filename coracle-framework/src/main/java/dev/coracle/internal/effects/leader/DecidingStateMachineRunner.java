@@ -125,7 +125,8 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
         awaitsTasksUntilNanos = timing.nanoTime();
         calls = new PendingLeaderCallQueue<>(timing, worker, settings.maxPendingBytes);
         wakeUps = new LeaderWakeUpScheduler(timing, worker);
-        machine.setEnvironment(new StateMachineMemberAdapter(settings, timing::nanoTime, blockingExecutor, this::wake));
+        machine.setEnvironment(
+                new StateMachineMemberAdapter(settings, timing::nanoTime, worker, blockingExecutor, this::wake));
     }
 
     @Override

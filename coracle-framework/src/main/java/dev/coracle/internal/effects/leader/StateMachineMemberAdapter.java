@@ -14,14 +14,20 @@ import org.jspecify.annotations.Nullable;
 final class StateMachineMemberAdapter implements DecidingStateMachine.Environment {
     private final MemberConfiguration<?, ?, ?> settings;
     private final LongSupplier clock;
+    private final EffectThread timer;
     private final Executor executor;
     private final Runnable wake;
     private final AtomicLong issuedIds = new AtomicLong();
 
     StateMachineMemberAdapter(
-            MemberConfiguration<?, ?, ?> settings, LongSupplier clock, Executor executor, Runnable wake) {
+            MemberConfiguration<?, ?, ?> settings,
+            LongSupplier clock,
+            EffectThread timer,
+            Executor executor,
+            Runnable wake) {
         this.settings = settings;
         this.clock = clock;
+        this.timer = timer;
         this.executor = executor;
         this.wake = wake;
     }
@@ -34,6 +40,11 @@ final class StateMachineMemberAdapter implements DecidingStateMachine.Environmen
     @Override
     public long nanoTime() {
         return clock.getAsLong();
+    }
+
+    @Override
+    public void schedule(Runnable task, long delayNanos) {
+        timer.schedule(task, delayNanos);
     }
 
     /**

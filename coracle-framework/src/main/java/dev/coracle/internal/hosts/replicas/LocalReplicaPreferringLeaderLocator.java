@@ -1,6 +1,7 @@
 package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.Caller;
+import dev.coracle.Consistency;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
@@ -12,7 +13,9 @@ import dev.coracle.internal.effects.leader.OutboxAdminTask;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.request.RequestRetryQueue;
+import dev.coracle.internal.request.ResultDecoder;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.route.GroupLeaderHostLocator;
 import dev.coracle.internal.route.InProcessRpcCaller;
@@ -69,6 +72,12 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
             // new group.
             attempt.giveUp(ReplyCallbackFactory.refused("the recipient has been replaced"));
             return null;
+        } else if (local != null
+                && task instanceof QueryTask<?> query
+                && query.consistency() == Consistency.STALE
+                && local.queries().servesStaleQueries()) {
+            queryLocally(local, query.query(), attempt);
+            return null;
         } else if (local == null || isAlwaysEncoded(task)) {
             return choose(attempt, nowNanos, group);
         } else if (task.kind() == CallKind.REQUIRE_VERSION || local.settings().service != null) {
@@ -79,6 +88,25 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
         }
         local.route().send(attempt, attempt.tryDeadlineNanos() - nowNanos);
         return null;
+    }
+
+    /**
+     * Serves a stale query from the local replica. The result is decoded like a remote one, so that the application's
+     * code cannot block the replica. After a failure, the query goes to the leader.
+     */
+    private <R extends @Nullable Object> void queryLocally(
+            RaftMemberComponents<?, R, ?> local, byte[] query, RetryingRequest<?> attempt) {
+        QueryTask<R> task = new QueryTask<>(query, local.settings().results, null, false);
+        ResultDecoder decoder = ResultDecoder.in(lifecycle.threads().queue(), peers.sender.clock());
+        local.queries()
+                .runStale(
+                        query,
+                        attempt.tryDeadlineNanos(),
+                        ReplyCallbackFactory.<R>of(
+                                result -> decoder.decode(
+                                        attempt, LeaderTaskCodec.result(task, result, lifecycle.name()), RawNode.NONE),
+                                failure -> attempt.failed(
+                                        ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, failure.text()))));
     }
 
     /**

@@ -51,7 +51,7 @@ public final class ReplicaCallHandler implements CallHandler {
     @Override
     public boolean neverBlocks(int kind) {
         CallKind call = CallKind.of(kind);
-        return call.isCommand() || call == CallKind.QUERY || call == CallKind.CALL_MACHINE;
+        return call.isCommand() || call.isQuery() || call == CallKind.CALL_MACHINE;
     }
 
     @Override

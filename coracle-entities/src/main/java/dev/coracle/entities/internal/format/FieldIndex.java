@@ -1,0 +1,40 @@
+package dev.coracle.entities.internal.format;
+
+import dev.coracle.Codec;
+import java.util.List;
+
+/**
+ * The stored record of a shard's index on one field.
+ *
+ * @param id the number in the keys of the index's rows
+ * @param cursor the row at which building or dropping continues
+ * @param visited the number of rows that the current phase has processed
+ */
+public record FieldIndex(String field, long id, Phase phase, byte[] cursor, long visited) {
+    public static final int LEVEL = 10;
+    public static final Codec<List<FieldIndex>> LIST = Codec.list(Codec.records(FieldIndex.class));
+
+    /** Every leader maintains an index until the index enters {@code DROPPING}, which is final. */
+    public enum Phase {
+        BUILDING,
+        COMPLETE,
+        DROPPING
+    }
+
+    /** Returns the key of the row that lists a shard's indexes. */
+    public static byte[] listRow() {
+        return RowKeys.all(RowKeys.FIELD_INDEXES);
+    }
+
+    public byte[] prefix() {
+        return RowKeys.with(listRow(), id);
+    }
+
+    public byte[] prefix(long valueHash) {
+        return RowKeys.with(prefix(), valueHash);
+    }
+
+    public FieldIndex at(Phase nextPhase, byte[] nextCursor, long nextVisited) {
+        return new FieldIndex(field, id, nextPhase, nextCursor, nextVisited);
+    }
+}

@@ -1,0 +1,94 @@
+package dev.coracle.entities.internal.leader;
+
+import dev.coracle.entities.internal.format.FieldIndex;
+import dev.coracle.entities.internal.format.FieldSearch;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.SchemaHistory;
+import dev.coracle.entities.internal.format.SchemaTaggedValue;
+import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
+import dev.coracle.entities.internal.format.ShardRowPage;
+import dev.coracle.entities.internal.rows.RowSource;
+import dev.coracle.entities.internal.schema.RecordedSchemas;
+import dev.coracle.entities.internal.schema.ShardSchemas;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** Runs one step of a search on a replica's applied rows. The step is bounded, because commands wait for it. */
+final class FieldSearchStep {
+    private static final int MAX_ROWS = 512;
+
+    private final ShardSchemas schemas;
+    private final RowSource rows;
+    private final FieldSearch search;
+    private final StoredFieldReader field;
+    private final ResponseEncoder encoder;
+    private final List<ShardRowPage.Item> candidates = new ArrayList<>();
+    private int visited;
+    private int matches;
+    private long bytes;
+    private @Nullable String next;
+
+    FieldSearchStep(ShardSchemas schemas, RowSource rows, FieldSearch search) {
+        this.schemas = schemas;
+        this.rows = rows;
+        this.search = search;
+        field = new StoredFieldReader(schemas, search.field());
+        encoder = ResponseEncoder.ofStates(
+                schemas, new ShardRequest.ListStates(search.after(), search.limit(), 0, search.schema()));
+    }
+
+    ShardResponse run(FieldIndexMaintainer indexes) {
+        RecordedSchemas recorded = schemas.recorded();
+        List<SchemaHistory.Entry> others = StoredFieldReader.liveStateSchemas(recorded).stream()
+                .filter(entry -> entry.isUntagged() || !search.comparable().contains(entry.schemaId()))
+                .toList();
+        List<byte[]> otherSchemas = others.stream()
+                .filter(entry -> !entry.isUntagged())
+                .map(entry -> recorded.schemaOf(entry).bytes)
+                .toList();
+        return encoder.wrap(() -> {
+            indexes.completeIndexOn(search.field())
+                    .filter(index -> others.isEmpty())
+                    .ifPresentOrElse(this::scanIndex, () -> scan(RowKeys.all(RowKeys.STATE), this::visit));
+            return FieldSearch.Candidates.CODEC.encode(new FieldSearch.Candidates(candidates, next, otherSchemas));
+        });
+    }
+
+    private void scanIndex(FieldIndex index) {
+        byte[] prefix = index.prefix(search.valueHash());
+        scan(prefix, (indexKey, empty) -> {
+            byte[] key = RowKeys.state(RowKeys.textAt(indexKey, prefix.length));
+            byte[] row = rows.get(key);
+            if (row != null) {
+                visit(key, row);
+            }
+        });
+    }
+
+    /** Visits rows whose keys consist of the prefix and an entity's key, until the step reaches one of its limits. */
+    private void scan(byte[] prefix, BiConsumer<byte[], byte[]> visitor) {
+        rows.scan(RowKeys.after(RowKeys.with(prefix, search.after())), RowKeys.end(prefix), false, (key, row) -> {
+            visitor.accept(key, row);
+            if (++visited == MAX_ROWS || matches == search.limit() || bytes >= ShardRowPage.FULL_BYTES) {
+                next = RowKeys.textAt(key, prefix.length);
+            }
+            return next == null;
+        });
+    }
+
+    private void visit(byte[] key, byte[] row) {
+        SchemaTaggedValue state = StoredFieldReader.stateIn(row);
+        long hash = search.comparable().contains(state.schemaId()) ? field.hashIn(state) : 0;
+        if (hash == 0 || hash == search.valueHash()) {
+            byte[] value = encoder.encode(state.bytes());
+            candidates.add(new ShardRowPage.Item(key, value));
+            matches += hash == 0 ? 0 : 1;
+            bytes += key.length + value.length;
+        } else {
+            bytes += row.length;
+        }
+    }
+}

@@ -1,0 +1,122 @@
+package dev.coracle.entities.reads;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.coracle.Consistency;
+import dev.coracle.RaftException;
+import dev.coracle.entities.Entities;
+import dev.coracle.entities.EntityRef;
+import dev.coracle.entities.EntityType;
+import dev.coracle.entities.reads.Orders.Data;
+import dev.coracle.entities.reads.Orders.Status;
+import dev.coracle.entities.reads.Orders.Stored;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The limits and failures of waits, and the consistency levels, on simulated hosts. */
+@Tag("slow")
+class ClusterReadsTest {
+    private static final Duration HOUR = Duration.ofHours(1);
+    private static final EntityType<Stored> TYPE = Orders.type(1);
+
+    private final OrderCluster cluster = new OrderCluster(1, 3, 1, TYPE);
+    private final Entities<Stored> orders = cluster.operate(() -> Entities.of(cluster.client, TYPE));
+
+    @AfterEach
+    void close() {
+        cluster.close();
+    }
+
+    private CompletableFuture<Void> put(String key) {
+        return orders.of(key).call(Orders.put(1, Data.of(Status.PAYING, 1)));
+    }
+
+    private RaftException.Kind failureOf(CompletableFuture<?> future) {
+        return cluster.join(
+                future.handle((result, failure) -> RaftException.of(failure).kind()));
+    }
+
+    @Test
+    void anIsolatedLeaderServesLeaseReadsBrieflyAndStaleReadsIndefinitely() {
+        put("a").join();
+        int leader = cluster.leaderOf("a");
+        Entities<Stored> local = Entities.of(cluster.hosts[leader], TYPE);
+        EntityRef<Stored> leased = local.withConsistency(Consistency.LEASE).of("a");
+        leased.find().join();
+        leased.find().join();
+        cluster.processes.isolate(leader);
+
+        assertThat(leased.find().join()).isPresent();
+        assertThat(cluster.succeeds(local.of("a").find())).isFalse();
+        assertThat(cluster.succeeds(leased.find())).isFalse();
+        Entities<Stored> stale = local.withConsistency(Consistency.STALE).withTimeout(HOUR);
+        assertThat(stale.list("", 5).join().keys()).containsExactly("a");
+        assertThat(stale.where("amount", 1).list("", 5).join().keys()).containsExactly("a");
+    }
+
+    @Test
+    void aReplicaWithUnrecordedSchemasAsksTheLeader() {
+        put("a").join();
+        int follower = (cluster.leaderOf("a") + 1) % 3;
+        cluster.restart(follower, Orders.type(2), false);
+        EntityRef<Stored> stale = Entities.of(cluster.hosts[follower], Orders.type(2))
+                .withConsistency(Consistency.STALE)
+                .of("a");
+
+        assertThat(stale.find().join()).isPresent();
+        cluster.processes.isolate(follower);
+        assertThat(cluster.succeeds(stale.find())).isFalse();
+    }
+
+    @Test
+    void waitsAreLimitedAndCancellingFreesCapacity() {
+        var waits = IntStream.range(0, 10_000)
+                .mapToObj(i -> orders.of("k" + i % 2500).await(order -> true, HOUR))
+                .toList();
+        assertThat(failureOf(orders.of("a").await(order -> true, HOUR))).isEqualTo(RaftException.Kind.OVERLOADED);
+
+        waits.get(0).cancel(false);
+        assertThat(failureOf(orders.of("a").await(order -> true, Duration.ofSeconds(15))))
+                .isEqualTo(RaftException.Kind.TIMED_OUT);
+
+        IntStream.range(0, 2500).mapToObj(i -> put("k" + i)).toList().forEach(cluster::join);
+        assertThat(waits.subList(1, waits.size())).allMatch(wait -> cluster.join(wait) != null);
+    }
+
+    @Test
+    void aThrowingConditionFailsOnlyItsOwnWait() {
+        var broken = orders.of("a")
+                .await(
+                        order -> {
+                            throw new IllegalStateException("broken");
+                        },
+                        HOUR);
+        var other = orders.of("a").await(order -> true, ChronoUnit.FOREVER.getDuration());
+        put("a").join();
+
+        assertThatThrownBy(broken::join).hasRootCauseMessage("broken");
+        assertThat(other.join().data().euros()).isOne();
+    }
+
+    @Test
+    void closingAClientOrHostEndsItsWaits() {
+        var remote = orders.of("a").await(order -> true, HOUR);
+        var local = Entities.of(cluster.hosts[0], TYPE).of("a").await(order -> true, HOUR);
+        cluster.processes.run(Duration.ofSeconds(1));
+        cluster.operate(() -> {
+            cluster.client.close();
+            return true;
+        });
+        cluster.close(0);
+
+        assertThat(List.of(remote, local, orders.of("a").await(order -> true, HOUR)))
+                .allSatisfy(wait -> assertThat(failureOf(wait)).isEqualTo(RaftException.Kind.STOPPED));
+    }
+}

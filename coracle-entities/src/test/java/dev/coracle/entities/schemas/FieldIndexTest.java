@@ -1,0 +1,177 @@
+package dev.coracle.entities.schemas;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.entities.Command;
+import dev.coracle.entities.Entities;
+import dev.coracle.entities.Entity;
+import dev.coracle.entities.EntityType;
+import dev.coracle.entities.internal.client.EntityClient;
+import dev.coracle.entities.internal.client.EntityShardRouter;
+import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
+import dev.coracle.entities.internal.schema.EntitySchema;
+import dev.coracle.entities.internal.shard.ShardAccess;
+import dev.coracle.entities.reads.Orders;
+import dev.coracle.entities.reads.Orders.Customer;
+import dev.coracle.entities.reads.Orders.Data;
+import dev.coracle.entities.reads.Orders.Status;
+import dev.coracle.entities.reads.Orders.Stored;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+
+/** Indexes across deployments. A search that takes one request has used the index. */
+class FieldIndexTest implements EntityShardRouter.Shard {
+    interface Renamed {
+        enum Status {
+            PAYING,
+            BAKING,
+            DELIVERED
+        }
+
+        record Order(Status status, Optional<Customer> customer, int price, long stamp) {}
+
+        sealed interface Request {}
+
+        record Put(Data data) implements Request, Command<Order, Void> {
+            @Override
+            public Void run(Entity<Order> order) {
+                return null;
+            }
+        }
+
+        EntityType<Order> TYPE = EntityType.of("orders", Order.class, Request.class)
+                .renamedField(Order.class, "amount", "price")
+                .renamedConstant(Status.BAKING, "COOKING");
+    }
+
+    private final RedeployableShard shard = new RedeployableShard();
+    private int requests;
+
+    @Override
+    public <T> CompletableFuture<T> call(
+            ShardRequest request, DecidingStateMachine.Mode mode, Duration timeout, Function<ShardResponse, T> reader) {
+        requests++;
+        return shard.call(request, mode, timeout, reader);
+    }
+
+    private void fill(int level, EntityType<Stored> type) {
+        shard.level = level;
+        Entities<Stored> orders = shard.deploy(type);
+        for (int i = 0; i < 600; i++) {
+            orders.of("k" + i)
+                    .call(Orders.put(1, Data.of(i == 99 ? Status.COOKING : Status.PAYING, i)))
+                    .join();
+        }
+    }
+
+    /** Searches twice, because the first search tells the client the shard's schemas. */
+    private boolean usesIndex(EntityType<?> type, String field, Object value) {
+        Entities<?> orders = new EntityClient<>(EntitySchema.of(type), EntityShardRouter.toOne(this), null);
+        for (int i = 0; i < 2; i++) {
+            requests = 0;
+            assertThat(orders.where(field, value).list("", 10).join().keys()).containsExactly("k99");
+        }
+        return requests == 1;
+    }
+
+    private long indexRows() {
+        return shard.machine.rows().stream()
+                .filter(row -> row.key()[0] == RowKeys.FIELD_INDEXES && row.key().length > 1)
+                .count();
+    }
+
+    @Test
+    void anIndexNeedsLevel10AndTaggedValues() {
+        EntityType<Stored> type = Orders.type(1).index("amount");
+        fill(8, type);
+        assertThat(usesIndex(type, "amount", 99)).isFalse();
+        assertThat(indexRows()).isZero();
+        assertThat(shard.machine.warnings()).singleElement().asString().contains("require --level 10");
+
+        shard.level = 10;
+        shard.deploy(type);
+        assertThat(usesIndex(type, "amount", 99)).isFalse();
+        shard.admin().migrate(progress -> {}).join();
+        assertThat(usesIndex(type, "amount", 99)).isTrue();
+    }
+
+    @Test
+    void theStatusShowsTheProgressOfABuild() {
+        fill(9, Orders.type(1).index("amount"));
+        Batch step = (Batch) shard.machine
+                .decide(ShardAccess.turn(new ArrayDeque<>(), Instant.EPOCH, 10))
+                .orElseThrow();
+        shard.level = 10;
+        shard.machine.apply(step, shard.log);
+
+        assertThat(shard.machine.warnings()).singleElement().asString().contains("being built (256 entities so far)");
+        assertThat(usesIndex(Orders.type(1), "amount", 99)).isFalse();
+        shard.advance(Duration.ZERO);
+        assertThat(shard.machine.warnings()).isEmpty();
+        assertThat(usesIndex(Orders.type(1), "amount", 99)).isTrue();
+    }
+
+    @Test
+    void anOrdinaryDeploymentKeepsTheIndexForCallersOfBothReleases() {
+        fill(10, Orders.type(1).index("amount"));
+        long basis = shard.machine.state().head().basis();
+        shard.deploy(Orders.type(2).index("amount"));
+
+        assertThat(shard.machine.state().head().basis())
+                .as("only the schemas are written")
+                .isEqualTo(basis + 1);
+        assertThat(usesIndex(Orders.type(2), "amount", 99)).isTrue();
+        assertThat(usesIndex(Orders.type(1), "amount", 99)).isTrue();
+    }
+
+    @Test
+    void changesAndDeletionsLeaveNoIndexRowsBehind() {
+        fill(10, Orders.type(1).index("amount"));
+        Entities<Stored> orders = shard.caller(Orders.type(1));
+        orders.of("k1").call(Orders.put(1, null)).join();
+        orders.of("k2").call(Orders.put(1, Data.of(Status.PAYING, -1))).join();
+        assertThat(indexRows()).isEqualTo(599);
+
+        shard.deploy(Orders.type(1));
+        assertThat(indexRows()).isZero();
+        assertThat(usesIndex(Orders.type(1), "amount", 99)).isFalse();
+    }
+
+    @Test
+    void convertedValuesAreScannedUntilTheyAreMigrated() {
+        fill(10, Orders.type(1).index("amount"));
+        shard.deploy(Orders.type(2).index("amount"));
+        shard.deploy(Orders.type(3).index("amount"));
+        assertThat(usesIndex(Orders.type(3), "amount", 9900)).isFalse();
+        assertThat(shard.machine.warnings()).singleElement().asString().contains("entities migrate");
+
+        shard.admin().migrate(progress -> {}).join();
+        assertThat(usesIndex(Orders.type(3), "amount", 9900)).isTrue();
+        assertThat(shard.machine.warnings()).isEmpty();
+        assertThatThrownBy(() -> usesIndex(Orders.type(2), "amount", 99)).hasMessageContaining("cannot decode");
+    }
+
+    @Test
+    void renamedFieldsAndConstantsAreFoundUnderBothNames() {
+        fill(10, Orders.type(1).index("status"));
+        shard.deploy(Renamed.TYPE.index("status").index("price"));
+        for (boolean isMigrated : List.of(false, true)) {
+            assertThat(usesIndex(Renamed.TYPE, "status", Renamed.Status.BAKING)).isEqualTo(isMigrated);
+            assertThat(usesIndex(Renamed.TYPE, "price", 99)).isEqualTo(isMigrated);
+            assertThat(usesIndex(Orders.type(1), "status", Status.COOKING)).isFalse();
+            assertThat(usesIndex(Orders.type(1), "amount", 99)).isFalse();
+            shard.admin().migrate(progress -> {}).join();
+        }
+    }
+}
