@@ -2,6 +2,7 @@ package dev.coracle;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.coracle.codec.Dialect;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -54,6 +55,16 @@ class RaftBuilderTest {
         refuses(builder -> builder.snapshotBytesPerSecond(1_000), "snapshotBytesPerSecond", "1000", "1048576");
         refuses(builder -> builder.join(), "join");
         refuses(builder -> builder.id(0), "id");
+        refuses(builder -> builder.removeLostAfter(Duration.ofMinutes(10), 2), "minimumMembers: 2", "at least 3");
+        refuses(
+                builder -> builder.removeLostAfter(Duration.ofMillis(10), 3),
+                "removeLostAfter",
+                "ten election timeouts");
+        refuses(builder -> builder.removeLostAfter(Duration.ofDays(366), 3), "removeLostAfter", "365 days");
+        refuses(
+                builder -> builder.removeLostAfter(Duration.ofMinutes(10), 3).dialect(Dialect.RAFT_RS),
+                "removeLostAfter",
+                "native dialect");
     }
 
     @Test

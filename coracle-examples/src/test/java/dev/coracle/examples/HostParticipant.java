@@ -54,7 +54,8 @@ public final class HostParticipant implements Side, AutoCloseable {
                 return String.valueOf(
                         RaftHost.class.getProtectionDomain().getCodeSource().getLocation());
             }
-            case "start" -> hosts.put(address, start(address, Path.of(order[2]), order[3]));
+            case "start" ->
+                hosts.put(address, builder(address, Path.of(order[2]), order[3]).start());
             case "stop" -> hosts.remove(address).close();
             case "leave" -> {
                 host.leave().join();
@@ -123,7 +124,7 @@ public final class HostParticipant implements Side, AutoCloseable {
         return "";
     }
 
-    private static RaftHost start(String address, Path directory, String join) throws Exception {
+    static RaftHostBuilder builder(String address, Path directory, String join) {
         RaftHostBuilder builder = RaftHost.builder()
                 .raftAddress(address)
                 .dataDirectory(directory)
@@ -133,7 +134,7 @@ public final class HostParticipant implements Side, AutoCloseable {
                 .shards("heap", HEAP, 2)
                 .group("disk", DISK)
                 .group(Store.GROUP, Store.TYPE);
-        return (join.isEmpty() ? builder : builder.join(join)).start();
+        return join.isEmpty() ? builder : builder.join(join);
     }
 
     private static HostClient connect(String address) {

@@ -79,6 +79,15 @@ class MemstoreCommandTest {
     }
 
     @Test
+    void automaticRemovalNeedsADurationAndAtLeastThreeMembers() {
+        assertThat(run("--raft-addr", "127.0.0.1:8", "--minimum-members", "3")).isEqualTo(2);
+        assertThat(err.toString()).contains("--minimum-members: 3 must be given with --remove-lost-after");
+        assertThat(run("--raft-addr", "127.0.0.1:8", "--remove-lost-after", "10m", "--minimum-members", "2"))
+                .isEqualTo(2);
+        assertThat(err.toString()).contains("--minimum-members: 2 must be at least 3");
+    }
+
+    @Test
     void textsNameWhatWasTyped() throws IOException {
         String data = folder.resolve("data").toString();
         assertThat(run("--raft-addr", "0.0.0.0:8", "--data-dir", data)).isEqualTo(2);

@@ -8,6 +8,7 @@ import dev.coracle.GroupType;
 import dev.coracle.HostClient;
 import dev.coracle.Member;
 import dev.coracle.RaftHost;
+import dev.coracle.RaftHostBuilder;
 import dev.coracle.RaftStatus;
 import dev.coracle.internal.hosts.RunningHost;
 import dev.coracle.sim.SimDisk;
@@ -22,6 +23,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -46,11 +48,14 @@ class HostReplacementTest {
     private final SimulationEnvironment processes = new SimulationEnvironment(1);
     private final MultiGroupCluster cluster = new MultiGroupCluster(
             processes,
-            (host, builder) -> builder.segmentBytes(16_384)
+            (host, builder) -> this.settings
+                    .apply(builder)
+                    .segmentBytes(16_384)
                     .heartbeatTicks(3)
                     .type(TYPE.replicas(this.replicas))
                     .zone("zone-" + processes.numberOf(host) % 3));
     private int replicas = 3;
+    private UnaryOperator<RaftHostBuilder> settings = builder -> builder;
     private HostClient client;
 
     @AfterEach
@@ -197,6 +202,45 @@ class HostReplacementTest {
         join(joiner);
 
         until(() -> cluster.members(0).size() == 3);
+    }
+
+    @Test
+    void automaticRemovalDoesNotWaitForAReplicaThatOnlyALostHostCouldTake() {
+        settings = builder -> builder.removeLostAfter(Duration.ofSeconds(2), 3);
+        replicas = 4;
+        found(5, 1);
+        HostedGroupTracker<?, ?> group = cluster.group("carts/0");
+        int spare = all().filter(host -> group.node(host) == null).findFirst().orElseThrow();
+        processes.crash(all().filter(host -> host != spare && host != cluster.leader())
+                .findFirst()
+                .orElseThrow());
+        processes.run(Duration.ofSeconds(1));
+        processes.crash(spare);
+        int joiner = processes.addHost();
+        join(joiner);
+
+        until(() -> isReady(joiner));
+        assertThat(cluster.members(joiner)).hasSize(4);
+        assertAllServe();
+    }
+
+    @Test
+    void automaticRemovalKeepsANeededHostWhoseAddressWasTakenOver() {
+        settings = builder -> builder.removeLostAfter(Duration.ofSeconds(1), 3);
+        replicas = 2;
+        found(4, 1);
+        int host = cluster.group("carts/0").leader();
+        SimDisk volume = processes.host(host).disk();
+        loseVolume(host);
+        join(host);
+        processes.run(Duration.ofSeconds(4));
+        assertThat(status(cluster.leader()).warnings())
+                .anyMatch(text -> text.contains("is blocked: the group \"carts/0\" has no live majority"));
+
+        processes.crash(host);
+        processes.host(host).replaceDisk(volume);
+        join(host);
+        assertAllServe();
     }
 
     @Test

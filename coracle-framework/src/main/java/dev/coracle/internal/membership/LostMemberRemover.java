@@ -49,6 +49,10 @@ public final class LostMemberRemover {
     private long term;
     private long polledNanos;
     private boolean attemptRunning;
+
+    /** Whether a member failed to say whom it reaches in the last survey. The waits do not advance meanwhile. */
+    private boolean surveyIncomplete;
+
     private volatile List<String> warnings = List.of();
 
     public LostMemberRemover(
@@ -90,7 +94,9 @@ public final class LostMemberRemover {
         term = local.node().view().term();
         polledNanos = timing.nanoTime();
         suspects.keySet().retainAll(unresponsive);
-        suspects.values().forEach(suspect -> suspect.waitedNanos += pollNanos);
+        if (!surveyIncomplete) {
+            suspects.values().forEach(suspect -> suspect.waitedNanos += pollNanos);
+        }
         unresponsive.forEach(id -> suspects.putIfAbsent(id, new Suspect()));
         warnings = suspects.entrySet().stream()
                 .map(each -> describe(each.getKey(), each.getValue()))
@@ -127,6 +133,7 @@ public final class LostMemberRemover {
     }
 
     private void onSurvey(ConfState configuration, Map<Long, Suspect> probed, ReachabilityProbe.Survey survey) {
+        surveyIncomplete = !survey.failures().isEmpty();
         survey.results().forEach((witness, result) -> {
             for (long id : result.reached()) {
                 Suspect reached = probed.remove(id);
@@ -165,7 +172,7 @@ public final class LostMemberRemover {
                         live >= minimumMembers
                                 ? ""
                                 : "only " + live + " of the required " + minimumMembers
-                                        + " live members would remain; start a replacement");
+                                        + " live members would remain; start a replacement if it will not return");
     }
 
     private void removeOneIfDue(ConfState configuration, Map<Long, Suspect> unreachable) {
