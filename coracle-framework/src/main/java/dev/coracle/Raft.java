@@ -304,6 +304,20 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         return request(engine -> engine.reads().awaitLeader());
     }
 
+    /**
+     * Reports whether the application is running, rather than starting or stopping. While it is not running, this
+     * member votes and replicates, but leads only if no member with a running application can. At shutdown, pass false
+     * and wait for the result before closing resources that a leader uses. The Spring Boot starter does so automatically.
+     *
+     * <p>If this member is a replica on a {@link RaftHost}, the state applies to the whole host.
+     *
+     * @return a future that never fails. If {@code running} is false, it completes when this member has handed over its
+     *     leadership, or has found no member that can take over
+     */
+    public CompletableFuture<@Nullable Void> setApplicationRunning(boolean running) {
+        return engineOrRoot().setApplicationRunning(running);
+    }
+
     /** Returns the cluster's members, sorted by ID, as of the last membership change that this member has applied. */
     public List<Member> members() {
         return running() == null ? List.of() : engine().view().members();

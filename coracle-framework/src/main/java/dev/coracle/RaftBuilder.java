@@ -10,6 +10,7 @@ import dev.coracle.internal.application.ExceptionCatchingStorageObserver;
 import dev.coracle.internal.base.AddressValidator;
 import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.process.ServerProcessComponents;
+import dev.coracle.internal.settings.ApplicationState;
 import dev.coracle.internal.settings.EventPublisherRegistration;
 import dev.coracle.internal.settings.LogEntryToSkip;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -233,6 +234,16 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      */
     public RaftBuilder<C, R, S> priority(long value) {
         settings.priority = value;
+        return this;
+    }
+
+    /**
+     * Sets whether the application counts as running when this member starts. The default is true. Pass false if the
+     * application has more to initialize, and call {@link Raft#setApplicationRunning} when it has finished. Until
+     * then, this member leads only if no member with a running application can.
+     */
+    public RaftBuilder<C, R, S> applicationRunning(boolean value) {
+        settings.applicationRunning = value;
         return this;
     }
 
@@ -923,6 +934,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     public Raft<C, R, S> start(World world, StateMachine<C, R> observer) throws StartException, StorageException {
         MemberConfiguration<C, R, S> checked = settings.copy();
         checked.applied = observer;
+        checked.application = new ApplicationState(checked.applicationRunning);
         checked.check();
         UnusedSettingsDetector.log(UnusedSettingsDetector.ofMember(checked));
         if (checked.isOnDisk() || checked.hasEffects()) {

@@ -456,6 +456,20 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
+     * Reports whether the application is running, rather than starting or stopping. While it is not running, this
+     * host votes and replicates, but leads only if no host with a running application can. At shutdown, pass false
+     * and wait for the result before closing resources that a leader uses. The Spring Boot starter does so automatically.
+     *
+     * <p>Once the application is running, this host takes over the leadership of its share of the groups.
+     *
+     * @return a future that never fails. If {@code running} is false, it completes when this host has handed over its
+     *     leadership, or has found no host that can take over
+     */
+    public CompletableFuture<@Nullable Void> setApplicationRunning(boolean running) {
+        return host.root().setApplicationRunning(running);
+    }
+
+    /**
      * Writes a backup of all groups to a stream for {@link StoppedHost#restore}, and blocks until it is complete. The
      * backup contains every command that was acknowledged before the call. After a restore, each message between groups
      * is delivered exactly once, even if groups were created, deleted or moved during the backup.

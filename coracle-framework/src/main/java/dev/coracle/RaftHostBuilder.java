@@ -11,6 +11,7 @@ import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.GroupDeclarations;
 import dev.coracle.internal.hosts.RunningHost;
+import dev.coracle.internal.settings.ApplicationState;
 import dev.coracle.internal.settings.GroupTypeSettings;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.settings.UnusedSettingsDetector;
@@ -367,6 +368,16 @@ public final class RaftHostBuilder {
     }
 
     /**
+     * Sets whether the application counts as running when this host starts. The default is true. Pass false if the
+     * application has more to initialize, and call {@link RaftHost#setApplicationRunning} when it has finished. Until
+     * then, this host leads only if no host with a running application can.
+     */
+    public RaftHostBuilder applicationRunning(boolean value) {
+        root.applicationRunning(value);
+        return this;
+    }
+
+    /**
      * Sets the executor that runs the callbacks of futures for all groups. See {@link RaftBuilder#callbackExecutor}.
      */
     public RaftHostBuilder callbackExecutor(Executor value) {
@@ -470,6 +481,7 @@ public final class RaftHostBuilder {
     public RaftHost start(World world) throws StartException, StorageException {
         MemberConfiguration<GroupCatalogueCommand, String, GroupCatalogue> checked = settings.copy();
         checked.setMachine(new GroupCatalogue());
+        checked.application = new ApplicationState(checked.applicationRunning);
         if (!hasHeartbeatTicks && checked.electionTicks >= 10) {
             checked.heartbeatTicks = 2;
         }

@@ -10,6 +10,7 @@ import dev.coracle.raft.RaftObserver;
 import dev.coracle.raft.RawNode;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -252,6 +253,16 @@ public final class NodeConfig implements Cloneable {
          */
         public Builder priority(long value) {
             settings.priority = value;
+            return this;
+        }
+
+        /**
+         * Sets the function that tells whether the node's application is running, rather than starting or stopping.
+         * Elections prefer nodes whose application is running, regardless of their {@link #priority}. The function is
+         * called on the event loop and must not block. By default, the application always counts as running.
+         */
+        public Builder applicationRunning(BooleanSupplier value) {
+            settings.applicationRunning = Objects.requireNonNull(value, "applicationRunning");
             return this;
         }
 

@@ -328,6 +328,7 @@ public final class RunningHost {
 
     /** Hands over the leadership of all groups concurrently, stops the host, and waits until it is down. */
     public void close() {
+        root.settings().application.markClosing();
         BlockingWaitUtils.uninterruptibly(
                 threads, CompletableFuture.allOf(root.leadership().handOver(), replicas.handOver()));
         resources.close("it was closed");

@@ -20,6 +20,7 @@ import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.rpc.ReceiverIdCheck;
+import dev.coracle.internal.settings.ApplicationState;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.status.MemberStatusProvider;
 import dev.coracle.internal.status.MemberStatusRpc;
@@ -28,10 +29,13 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 
 /** Routes each incoming call that concerns a group to the component that handles it. */
 public final class GroupRpcDispatcher {
+    private interface DeadlineHandler {
+        void accept(long deadlineNanos) throws MalformedException;
+    }
+
     private final GroupMemberIdentity identity;
     private final DeferredRaftNodeReference node;
     private final MembershipAndLeaderTracker view;
@@ -41,6 +45,7 @@ public final class GroupRpcDispatcher {
     private final LocalStateDigester digest;
     private final ClockSkewMonitor clocks;
     private final ChecksumMismatchResolver mismatches;
+    private final ApplicationState application;
     private final World.Worker worker;
     private final MemberTiming timing;
 
@@ -54,6 +59,7 @@ public final class GroupRpcDispatcher {
             LocalStateDigester digest,
             ClockSkewMonitor clocks,
             ChecksumMismatchResolver mismatches,
+            ApplicationState application,
             World.Worker worker,
             MemberTiming timing) {
         this.identity = identity;
@@ -65,6 +71,7 @@ public final class GroupRpcDispatcher {
         this.digest = digest;
         this.clocks = clocks;
         this.mismatches = mismatches;
+        this.application = application;
         this.worker = worker;
         this.timing = timing;
     }
@@ -149,7 +156,13 @@ public final class GroupRpcDispatcher {
                 applied -> answer.run(),
                 failure -> responder.unknown(
                         MemberIds.nameOf(node.id()) + " has not applied " + index + ": " + failure.text()));
-        withDeadline(in, responder, deadlineNanos -> node.readAt(index, deadlineNanos, reply));
+        withDeadline(in, responder, deadlineNanos -> {
+            if (in.hasMore() && in.bool("onlyIfRunning") && !application.isRunning()) {
+                responder.refuse("the application of " + MemberIds.nameOf(node.id()) + " is starting or stopping");
+            } else {
+                node.readAt(index, deadlineNanos, reply);
+            }
+        });
     }
 
     private void confirmApplied(Responder responder) {
@@ -172,7 +185,7 @@ public final class GroupRpcDispatcher {
      * Reads the timeout and the receiver ID at the end of a request. If the call is addressed to this member, passes
      * the deadline to {@code next}.
      */
-    private void withDeadline(ByteReader in, Responder responder, LongConsumer next) throws MalformedException {
+    private void withDeadline(ByteReader in, Responder responder, DeadlineHandler next) throws MalformedException {
         long leftNanos = in.int64("leftNanos");
         ByteReader.require(leftNanos > 0, "leftNanos", leftNanos + " must be greater than 0");
         long deadlineNanos = timing.nanoTime() + Math.min(leftNanos, LeaderTaskRpcHandler.MAX_TIMEOUT_NANOS);

@@ -28,6 +28,7 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
     private final LeaderRequestRouter route;
     private final QueryRunner<?, ?> queries;
     private final EffectComponents effects;
+    private final RunningLeaderPreference preference;
     private final PendingLearnerPromotions joiners;
     private final ListenerNotifier listeners;
     private final World.Worker worker;
@@ -50,6 +51,7 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
             LeaderRequestRouter route,
             QueryRunner<?, ?> queries,
             EffectComponents effects,
+            RunningLeaderPreference preference,
             PendingLearnerPromotions joiners,
             ListenerNotifier listeners,
             World.Worker worker,
@@ -62,6 +64,7 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
         this.route = route;
         this.queries = queries;
         this.effects = effects;
+        this.preference = preference;
         this.joiners = joiners;
         this.listeners = listeners;
         this.worker = worker;
@@ -76,6 +79,7 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
     @Override
     public void onLeader(long leader, long term) {
         counters.leaderChanged(leader, clock.nanoTime());
+        preference.onLeadership(leader == node.id() ? term : 0);
         effects.onLeader(leader, term);
         if (leader != node.id()) {
             // Notify the pending queries on this thread, because the worker thread may be blocked on the disk. If a

@@ -19,6 +19,7 @@ import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.QueryRunner;
 import dev.coracle.internal.effects.state.EffectEntryApplier;
 import dev.coracle.internal.future.CallbackDispatcher;
+import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.MemberLifecycle;
@@ -93,6 +94,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
 
     private final LeadershipHandover leadership;
     private final MemberRemovalHandler removal;
+    private final RunningLeaderPreference preference;
     private final MemberStatusProvider status;
     private final MemberReportCollector reports;
     private final SnapshotTaker snapshots;
@@ -226,6 +228,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
                 digest,
                 effects.clocks,
                 effects.mismatches,
+                settings.application,
                 worker,
                 timing);
         RequestClockAndTimeouts sender =
@@ -242,6 +245,8 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
                 context.results(),
                 RemoteRequestRouter.Limit.NONE);
 
+        preference = new RunningLeaderPreference(
+                settings.application, this::taskContext, context::protocol, effects.<C, R>decisions(), resources);
         observer = new GroupStateChangeDispatcher(
                 node,
                 counters,
@@ -249,6 +254,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
                 route,
                 queries,
                 effects,
+                preference,
                 joiners,
                 resources.listeners,
                 worker,
@@ -354,6 +360,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
                 context.caller(),
                 context.contacts(),
                 joiners,
+                settings.application,
                 resources.timing.clock(),
                 resources.timer,
                 resources.timing.electionNanos());
@@ -398,6 +405,8 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
                 resources.threads,
                 timing.clock());
         log = runner::read;
+        settings.application.addListener(preference);
+        var unused = lifecycle.stopped().thenRun(() -> settings.application.removeListener(preference));
         resources.closeAtStop(
                 node.id(),
                 List.of(
@@ -428,8 +437,19 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
 
     /** Transfers leadership if necessary, stops the member, and waits until it has stopped. */
     public void close() {
+        if (settings.group.isEmpty()) {
+            settings.application.markClosing();
+        }
         BlockingWaitUtils.uninterruptibly(resources.threads, leadership.handOver());
         resources.close("it was closed");
+    }
+
+    /** Sets the application's state for all groups of the process. The future completes after their handovers. */
+    @SuppressWarnings("NullAway") // The checker does not know that a Void is always null.
+    public CompletableFuture<@Nullable Void> setApplicationRunning(boolean running) {
+        RequestPromise<@Nullable Void> promise = resources.callbacks.newPromise();
+        var unused = settings.application.setRunning(running).thenRun(() -> promise.answer(null));
+        return promise;
     }
 
     public void awaitStopped() {

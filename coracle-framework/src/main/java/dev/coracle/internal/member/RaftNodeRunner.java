@@ -153,6 +153,7 @@ final class RaftNodeRunner {
         int messageBytes = settings.group.isEmpty() ? 0 : Effects.MAX_MESSAGE_BYTES + MessagePayload.OVERHEAD_BYTES;
         return builder.id(node.id())
                 .priority(settings.priority)
+                .applicationRunning(settings.application::isRunning)
                 .tickNanos(settings.tickInterval.toNanos())
                 .electionTicks(settings.electionTicks)
                 .heartbeatTicks(settings.heartbeatTicks)

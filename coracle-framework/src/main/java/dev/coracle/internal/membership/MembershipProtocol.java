@@ -25,6 +25,9 @@ public interface MembershipProtocol {
     /** Called on the worker thread when the leader changes. The node's view may not show the new leader yet. */
     default void leaderChanged(long leader) {}
 
+    /** Called on the worker thread when the application begins to run, after it was starting or stopping. */
+    default void applicationStarted() {}
+
     /** Called on the state machine's thread after a membership change. */
     default void membershipChanged() {}
 

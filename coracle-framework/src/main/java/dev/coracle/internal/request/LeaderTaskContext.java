@@ -7,6 +7,7 @@ import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.PendingLearnerPromotions;
 import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.settings.ApplicationState;
 import dev.coracle.internal.settings.CommandAppendPreconditions;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.ReplicatedState;
@@ -39,6 +40,7 @@ public record LeaderTaskContext(
         Caller caller,
         GroupAddressBook contacts,
         PendingLearnerPromotions joiners,
+        ApplicationState application,
         Clock clock,
         RetryAndDeadlineScheduler timer,
         long electionNanos) {

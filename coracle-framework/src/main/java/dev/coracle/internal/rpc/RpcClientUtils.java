@@ -64,6 +64,19 @@ public final class RpcClientUtils {
         return ReceiverIdCheck.append(new ByteWriter().int64(index).int64(timeoutNanos), receiver);
     }
 
+    /**
+     * Encodes a {@link CallKind#AWAIT_APPLIED} request that the receiver refuses unless its application is running. Older
+     * releases ignore the final flag, and so count as running.
+     */
+    public static byte[] successorProbeRequest(long receiver, long index, long timeoutNanos) {
+        return new ByteWriter()
+                .int64(index)
+                .int64(timeoutNanos)
+                .int64(receiver)
+                .bool(true)
+                .toByteArray();
+    }
+
     /** Adapts a decoder for {@code thenApply}. A malformed response fails the future with an {@link IOException}. */
     public static <T> Function<byte[], T> decoding(String address, Decoder<T> decoder) {
         return reply -> {

@@ -143,6 +143,12 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
 
     public long priority;
 
+    /** The initial value of {@link #application}. */
+    public boolean applicationRunning = true;
+
+    /** Replaced at each start, because a builder can start several processes. */
+    public ApplicationState application = new ApplicationState(true);
+
     public String clusterName = "default";
 
     /**
@@ -294,6 +300,7 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
         replica.setMachine(replicaMachine);
         replica.listeners = new ArrayList<>();
         replica.names = host.names;
+        replica.application = host.application;
         replica.requestTimeout = host.requestTimeout;
         replica.tickInterval = host.tickInterval;
         replica.electionTicks = host.electionTicks;

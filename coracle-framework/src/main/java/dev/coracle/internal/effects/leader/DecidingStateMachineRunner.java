@@ -25,6 +25,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -104,6 +105,7 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
     private volatile long readyTerm;
 
     private volatile long awaitsTasksUntilNanos;
+    private final AtomicLong suspendedTerm = new AtomicLong();
 
     public DecidingStateMachineRunner(
             DecidingStateMachine<C, R> machine,
@@ -215,10 +217,25 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
                         "the call had not returned when its leader stopped, and may be the cause, so it is not repeated at another member"));
     }
 
+    /** Keeps the state machine from running in a term that is about to begin. Calls are queued until {@link #resume}. */
+    public void suspend(long term) {
+        suspendedTerm.set(term);
+    }
+
+    public boolean isSuspended(long term) {
+        return term == suspendedTerm.get();
+    }
+
+    public void resume(long term) {
+        if (suspendedTerm.compareAndSet(term, 0)) {
+            wake();
+        }
+    }
+
     public void wake() {
         wanted = true;
         long term = calls.term();
-        if (term == 0 || busy.get() || !busy.compareAndSet(false, true)) {
+        if (term == 0 || isSuspended(term) || busy.get() || !busy.compareAndSet(false, true)) {
             return;
         }
         long deadlineNanos = timing.requestDeadlineNanos();

@@ -116,6 +116,12 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
     }
 
     @Override
+    public void applicationStarted() {
+        takeover.reset();
+        check();
+    }
+
+    @Override
     public void membershipChanged() {
         worker.execute(this::check);
     }

@@ -14,7 +14,7 @@ import java.util.List;
 
 /**
  * Requests the leadership for this replica if it is its group's preferred leader. This is done once after the replica
- * starts, and once after each change of the group's hosts. If another member becomes the leader later, that member
+ * and its application have started, and once after each change of the group's hosts. If another member becomes the leader later, that member
  * keeps the leadership.
  *
  * <p>Because the preferred replica itself requests the transfer, leadership never moves to a stopped replica. Runs on
@@ -106,8 +106,14 @@ final class PreferredLeaderTakeover {
         }
     }
 
+    /** Makes the next {@link #check} request the leadership again, as after the replica's start. */
+    void reset() {
+        order = List.of();
+    }
+
     private boolean mayClaim(LeaderTaskContext local) {
         return triesLeft > 0
+                && local.application().isRunning()
                 && local.replica()
                         .membership()
                         .configuration()

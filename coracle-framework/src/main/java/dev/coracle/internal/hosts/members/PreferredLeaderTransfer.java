@@ -14,7 +14,7 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Transfers the leadership to the first candidate that is a voter and is not lagging. The leader accepts no commands
+ * Transfers the leadership to the first candidate that is a running voter and is not lagging. The leader accepts no commands
  * during a transfer, so the transfer must be quick. A candidate therefore qualifies only if it applies the latest
  * entries within half an election timeout. Any replica of the group can start the transfer.
  *
@@ -53,13 +53,14 @@ record PreferredLeaderTransfer(
         Runnable next = () -> consider(position + 1, index);
         String address = local.contacts().addressOf(id);
         if (address == null
+                || (id == local.node().id() && !local.application().isRunning())
                 || !local.replica().membership().configuration().voters().contains(id)) {
             next.run();
         } else if (id == local.node().id()) {
             transfer(id, next);
         } else {
             long nanos = proofNanos();
-            byte[] request = RpcClientUtils.awaitAppliedRequest(id, index, nanos);
+            byte[] request = RpcClientUtils.successorProbeRequest(id, index, nanos);
             var unused = local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(nanos))
                     .whenComplete((response, error) -> {
                         if (error == null) {

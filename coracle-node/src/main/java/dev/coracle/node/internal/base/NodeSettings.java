@@ -10,6 +10,7 @@ import dev.coracle.raft.RaftLogger;
 import dev.coracle.raft.RaftObserver;
 import dev.coracle.raft.RawNode;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +47,7 @@ public final class NodeSettings implements Cloneable {
     public int requestCapacity = 65_536;
     public long maxPendingBytes = 64 << 20;
     public long priority;
+    public BooleanSupplier applicationRunning = () -> true;
     public int inboundCapacity = 65_536;
     public long maxInboundBytes = 64 << 20;
     public long maxBatchBytes = 8 << 20;

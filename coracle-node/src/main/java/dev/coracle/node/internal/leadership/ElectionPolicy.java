@@ -6,6 +6,7 @@ import dev.coracle.node.internal.storage.StoredLog;
 import dev.coracle.raft.EntryId;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.RawNode;
+import java.util.function.BooleanSupplier;
 
 /**
  * Steers elections towards a leader that can serve requests. An unhealthy node lets other nodes campaign first. The
@@ -19,19 +20,37 @@ public final class ElectionPolicy {
      */
     private static final int DELAY_TIMEOUTS = 3;
 
+    /**
+     * The amount by which a node's priority drops while its application is not running. Unlike a delay, this does not
+     * slow down an election in which all nodes are starting.
+     */
+    private static final long PRIORITY_PENALTY = 1L << 62;
+
+    /** The number of election timeouts without a leader after which the penalty ends, so that it cannot block elections. */
+    private static final int PENALTY_TIMEOUTS = 2;
+
+    /** The term of a new group's first election. The penalty would delay it, because only one node campaigns early. */
+    private static final long FIRST_ELECTION_TERM = 2;
+
     private final RawNode core;
     private final StoredLog log;
     private final NodeHealthMonitor health;
     private final long delayTicks;
+    private final long penaltyTicks;
+    private final BooleanSupplier applicationRunning;
+    private long leaderlessTicks;
 
     public ElectionPolicy(NodeSettings settings, RawNode core, StoredLog log, NodeHealthMonitor health) {
         this.core = core;
         this.log = log;
         this.health = health;
         this.delayTicks = (long) DELAY_TIMEOUTS * settings.electionTicks;
+        this.penaltyTicks = (long) PENALTY_TIMEOUTS * settings.electionTicks;
+        this.applicationRunning = settings.applicationRunning;
     }
 
     public void tick() {
+        leaderlessTicks = core.leader() == RawNode.NONE ? leaderlessTicks + 1 : 0;
         core.setElectionDelay(health.declinesLeadership() ? delayTicks : 0);
     }
 
@@ -49,25 +68,40 @@ public final class ElectionPolicy {
      * this node is unhealthy, or this node's log ends in an older term than the candidate's.
      */
     public Message incoming(Message message) {
-        return message instanceof Message.VoteRequest request
-                        && (request.leaderTransfer()
-                                || health.declinesLeadership()
-                                || request.logTerm() > log.term(log.lastIndex()))
-                ? withHighestPriority(request)
-                : message;
+        if (!(message instanceof Message.VoteRequest request)) {
+            return message;
+        }
+        if (request.leaderTransfer() || health.declinesLeadership() || request.logTerm() > log.term(log.lastIndex())) {
+            return withPriority(request, Long.MAX_VALUE);
+        }
+        // Raising the candidate's priority has the same effect as lowering this node's.
+        return applicationRunning.getAsBoolean()
+                ? message
+                : withPriority(
+                        request, Math.min(request.priority(), Long.MAX_VALUE - PRIORITY_PENALTY) + PRIORITY_PENALTY);
     }
 
     /**
      * Gives an outgoing vote request the highest election priority if it is part of a leadership transfer. Voters that
-     * run an older release would otherwise reject a successor whose priority is lower than theirs.
+     * run an older release would otherwise reject a successor whose priority is lower than theirs. Lowers the priority
+     * of other vote requests while the application is not running.
      */
-    public static Message outgoing(Message message) {
-        return message instanceof Message.Vote request && request.leaderTransfer()
-                ? withHighestPriority(request)
-                : message;
+    public Message outgoing(Message message) {
+        if (!(message instanceof Message.VoteRequest request)) {
+            return message;
+        }
+        if (request instanceof Message.Vote && request.leaderTransfer()) {
+            return withPriority(request, Long.MAX_VALUE);
+        }
+        return applicationRunning.getAsBoolean()
+                        || leaderlessTicks > penaltyTicks
+                        || request.term() <= FIRST_ELECTION_TERM
+                ? message
+                : withPriority(
+                        request, Math.max(request.priority(), Long.MIN_VALUE + PRIORITY_PENALTY) - PRIORITY_PENALTY);
     }
 
-    private static Message withHighestPriority(Message.VoteRequest request) {
+    private static Message withPriority(Message.VoteRequest request, long priority) {
         return Message.VoteRequest.of(
                 request instanceof Message.PreVote,
                 request.from(),
@@ -76,6 +110,6 @@ public final class ElectionPolicy {
                 new EntryId(request.logTerm(), request.index()),
                 request.leaderTransfer(),
                 new EntryId(request.commitTerm(), request.commit()),
-                Long.MAX_VALUE);
+                priority);
     }
 }

@@ -210,7 +210,8 @@ public final class RaftEventLoop extends AbstractNodeWorker {
         electionPolicy = new ElectionPolicy(settings, core, log, health);
         failover = new FastFailover(settings, core, nodeState, voteGuard, health);
         handover = new LeaderHandover(settings, core, nodeState, ticks, writes, openRequests);
-        outbox = new RaftMessageSender(settings, core, transport, writes, lease, voteGuard, peers, failover);
+        outbox = new RaftMessageSender(
+                settings, core, transport, writes, lease, voteGuard, peers, failover, electionPolicy);
         readQuorum = new ReadQuorumSelector(id, nodeState);
 
         logLimits = new LogSizeLimits(settings, store::spareBytes);

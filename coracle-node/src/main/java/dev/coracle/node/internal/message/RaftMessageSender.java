@@ -30,6 +30,7 @@ public final class RaftMessageSender {
     private final LeaderLeaseVoteGuard voteGuard;
     private final PeerMonitor peers;
     private final FastFailover failover;
+    private final ElectionPolicy electionPolicy;
     private final DelayedCommitUpdates commitUpdates = new DelayedCommitUpdates();
     /** Whether a message was queued in the transport since the last flush. */
     private boolean needsFlush;
@@ -42,7 +43,8 @@ public final class RaftMessageSender {
             LeaderLease lease,
             LeaderLeaseVoteGuard voteGuard,
             PeerMonitor peers,
-            FastFailover failover) {
+            FastFailover failover,
+            ElectionPolicy electionPolicy) {
         this.group = settings.group;
         this.id = settings.id;
         this.notes = settings.heartbeatNotes;
@@ -53,6 +55,7 @@ public final class RaftMessageSender {
         this.voteGuard = voteGuard;
         this.peers = peers;
         this.failover = failover;
+        this.electionPolicy = electionPolicy;
     }
 
     /** Sends a message to a peer, or passes it to the Raft core if it is addressed to this node. */
@@ -91,7 +94,7 @@ public final class RaftMessageSender {
         if (message instanceof Message.Heartbeat heartbeat && lease.maybeWaive()) {
             return LeaderLeaseOptOutFlag.addTo(heartbeat);
         }
-        return ElectionPolicy.outgoing(
+        return electionPolicy.outgoing(
                 writes.hasDurableState() ? message : voteGuard.withoutLeaseConfirmation(message));
     }
 

@@ -1,0 +1,201 @@
+package dev.coracle.internal.member;
+
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.effects.leader.DecidingStateMachineRunner;
+import dev.coracle.internal.membership.MembershipProtocol;
+import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.request.RunningVoterFinder;
+import dev.coracle.internal.settings.ApplicationState;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.RawNode;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Hands over the leadership while this process's application is starting or stopping. If no running voter can take
+ * over, this member keeps serving, and tries again after each election timeout. Thread-safe.
+ */
+final class RunningLeaderPreference implements ApplicationState.Listener {
+    private static final int MIN_BACKOFF_TIMEOUTS = 4;
+    private static final int MAX_BACKOFF_TIMEOUTS = 64;
+
+    private record Backoff(int timeouts, long endNanos) {}
+
+    private final ApplicationState application;
+    private final Supplier<@Nullable LeaderTaskContext> context;
+    private final Supplier<MembershipProtocol> protocol;
+    private final @Nullable DecidingStateMachineRunner<?, ?> decisions;
+    private final MemberResources resources;
+    private final MemberTiming timing;
+
+    /**
+     * The backoff of each voter that was offered the leadership. It also follows a successful transfer, because a voter
+     * with a fault may hand the leadership back.
+     */
+    private final Map<Long, Backoff> backoffs = new ConcurrentHashMap<>();
+
+    private final AtomicReference<CompletableFuture<?>> lastAttempt =
+            new AtomicReference<>(CompletableFuture.completedFuture(VoidResult.DONE));
+    private final AtomicBoolean retryScheduled = new AtomicBoolean();
+
+    /** Whether the application has been starting or stopping since this member last rebalanced. */
+    private final AtomicBoolean needsRebalance;
+
+    /** The term in which this member leads, or 0. */
+    private volatile long leadingTerm;
+
+    RunningLeaderPreference(
+            ApplicationState application,
+            Supplier<@Nullable LeaderTaskContext> context,
+            Supplier<MembershipProtocol> protocol,
+            @Nullable DecidingStateMachineRunner<?, ?> decisions,
+            MemberResources resources) {
+        this.application = application;
+        this.context = context;
+        this.protocol = protocol;
+        this.decisions = decisions;
+        this.resources = resources;
+        timing = resources.timing;
+        needsRebalance = new AtomicBoolean(!application.isRunning());
+    }
+
+    /** Called before the state machine learns of the change, with the term in which this member leads, or 0. */
+    void onLeadership(long term) {
+        leadingTerm = term;
+        if (term != 0 && !application.isRunning()) {
+            if (decisions != null) {
+                // Commands could use uninitialized services, so they wait for the first attempt to hand over.
+                decisions.suspend(term);
+            }
+            resources.timer.schedule(this::attemptInBackground, 0);
+        }
+    }
+
+    @Override
+    public CompletableFuture<?> onApplicationState() {
+        if (!application.isRunning()) {
+            needsRebalance.set(true);
+        } else if (!needsRebalance.get()) {
+            return CompletableFuture.completedFuture(VoidResult.DONE);
+        }
+        backoffs.clear();
+        // A shutdown waits for only this attempt, so give slow voters more time.
+        return enqueueAttempt(2 * timing.electionNanos());
+    }
+
+    private void attemptInBackground() {
+        var unused = enqueueAttempt(timing.electionNanos() / 2);
+    }
+
+    private CompletableFuture<?> enqueueAttempt(long probeNanos) {
+        CompletableFuture<VoidResult> finished = new CompletableFuture<>();
+        var unused =
+                lastAttempt.getAndSet(finished).thenRun(() -> new Attempt(leadingTerm, probeNanos, finished).start());
+        return finished;
+    }
+
+    private boolean isBackingOff(long voter) {
+        Backoff backoff = backoffs.get(voter);
+        return backoff != null && backoff.endNanos - timing.nanoTime() > 0;
+    }
+
+    private void backOff(long voter) {
+        Backoff last = backoffs.get(voter);
+        int timeouts = last == null ? MIN_BACKOFF_TIMEOUTS : Math.min(2 * last.timeouts, MAX_BACKOFF_TIMEOUTS);
+        backoffs.put(voter, new Backoff(timeouts, timing.nanoTime() + timeouts * timing.electionNanos()));
+    }
+
+    /** Offers the leadership of one term to each running voter at most once. */
+    private final class Attempt {
+        private final long term;
+        private final long probeNanos;
+        private final CompletableFuture<VoidResult> finished;
+
+        Attempt(long term, long probeNanos, CompletableFuture<VoidResult> finished) {
+            this.term = term;
+            this.probeNanos = probeNanos;
+            this.finished = finished;
+        }
+
+        private boolean isNeeded() {
+            return term != 0 && term == leadingTerm && !application.isRunning() && !resources.lifecycle.hasStopped();
+        }
+
+        void start() {
+            LeaderTaskContext local = context.get();
+            if (local == null || !isNeeded()) {
+                finish();
+                return;
+            }
+            offer(
+                    local,
+                    local.replica().membership().configuration().voters().stream()
+                            .filter(voter -> voter != local.node().id() && !isBackingOff(voter))
+                            .toList());
+        }
+
+        private void offer(LeaderTaskContext local, List<Long> voters) {
+            var unused = RunningVoterFinder.find(local, voters, probeNanos).thenAccept(successor -> {
+                if (successor == RawNode.NONE || !isNeeded()) {
+                    finish();
+                } else {
+                    transfer(local, successor, voters);
+                }
+            });
+        }
+
+        private void transfer(LeaderTaskContext local, long successor, List<Long> voters) {
+            Reply<Long> reply = ReplyCallbackFactory.of(
+                    leader -> {
+                        resources.log.event(
+                                "{} has handed over to {}, because its application is starting or stopping",
+                                MemberIds.nameOf(local.node().id()),
+                                MemberIds.nameOf(leader));
+                        backOff(successor);
+                        finish();
+                    },
+                    failure -> {
+                        backOff(successor);
+                        offer(
+                                local,
+                                voters.stream()
+                                        .filter(voter -> voter != successor)
+                                        .toList());
+                    });
+            long deadlineNanos = timing.nanoTime() + 2 * timing.electionNanos();
+            if (decisions != null && decisions.isSuspended(term)) {
+                // No work has started in this term, so there is nothing to wait for.
+                local.node().transferLeadership(successor, deadlineNanos, reply);
+            } else {
+                local.transferTo(successor, deadlineNanos, reply);
+            }
+        }
+
+        private void finish() {
+            if (decisions != null) {
+                decisions.resume(term);
+            }
+            if (application.isRunning() && needsRebalance.getAndSet(false) && context.get() != null) {
+                resources.worker.execute(() -> protocol.get().applicationStarted());
+            }
+            if (isNeeded() && !retryScheduled.getAndSet(true)) {
+                resources.timer.schedule(
+                        () -> {
+                            retryScheduled.set(false);
+                            attemptInBackground();
+                        },
+                        timing.electionNanos());
+            }
+            finished.complete(VoidResult.DONE);
+        }
+    }
+}
