@@ -93,7 +93,7 @@ class WaitsInApplyTest {
             entry("Raft.snapshot/0", () -> raft.snapshot()),
             entry("Raft.transferLeadership/1", () -> raft.transferLeadership(raft.id())),
             entry("Raft.setApplicationRunning/1", () -> raft.setApplicationRunning(true)),
-entry("Raft.leaveJoint/0", () -> raft.leaveJoint()),
+            entry("Raft.leaveJoint/0", () -> raft.leaveJoint()),
             entry("Raft.leave/0", () -> raft.leave()),
             entry("Raft.remove/1", () -> raft.remove(9)),
             entry("Raft.change/1", () -> raft.change(MemberChanges.none().promote(9))),

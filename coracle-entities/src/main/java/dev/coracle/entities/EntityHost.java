@@ -24,7 +24,7 @@ public final class EntityHost {
     public interface Container {
         /**
          * Returns false while the container cannot tell yet whether it has a service of the given type, or has not
-         * finished creating that service. Commands and queries that ask for the service wait until then.
+         * finished creating that service, or has shut it down. Commands and queries that ask for the service then wait.
          */
         boolean isReady(Class<?> type);
 

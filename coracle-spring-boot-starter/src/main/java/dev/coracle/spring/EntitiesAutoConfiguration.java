@@ -9,15 +9,18 @@ import dev.coracle.entities.EntityType;
 import java.util.List;
 import java.util.Optional;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.AnyNestedCondition;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.ssl.SslBundles;
-import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Import;
 import org.springframework.core.env.Environment;
 
 /**
@@ -26,9 +29,22 @@ import org.springframework.core.env.Environment;
  */
 @AutoConfiguration(after = RaftHostAutoConfiguration.class)
 @ConditionalOnClass(name = EntityGroupTypes.TYPE_CLASS)
-@ConditionalOnBean(type = EntityGroupTypes.TYPE_CLASS)
+@Import(ApplicationStateReporter.class)
+@Conditional(EntitiesAutoConfiguration.MayHaveEntities.class)
 @EnableConfigurationProperties(RaftProperties.class)
 class EntitiesAutoConfiguration {
+    static final class MayHaveEntities extends AnyNestedCondition {
+        MayHaveEntities() {
+            super(ConfigurationPhase.REGISTER_BEAN);
+        }
+
+        @ConditionalOnBean(type = EntityGroupTypes.TYPE_CLASS)
+        static final class HasEntityType {}
+
+        @ConditionalOnBean({RaftHostAutoConfiguration.class, RaftHostCustomizer.class})
+        static final class HasCustomizedHost {}
+    }
+
     @Bean
     static EntitiesBeanRegistrar coracleEntitiesBeans(Environment environment) {
         return new EntitiesBeanRegistrar(environment);
@@ -38,8 +54,32 @@ class EntitiesAutoConfiguration {
     // it to EntityHost.container().
     @Bean(EntityServiceBeanProvider.BEAN_NAME)
     @ConditionalOnBean(RaftHost.class)
-    EntityServiceBeanProvider coracleEntityBeanContainer(ConfigurableApplicationContext context) {
-        return new EntityServiceBeanProvider(context);
+    EntityServiceBeanProvider coracleEntityBeanContainer(
+            ConfigurableListableBeanFactory beans, DestroyedBeanTracker destroyed) {
+        return new EntityServiceBeanProvider(beans, destroyed);
+    }
+
+    @Bean
+    @ConditionalOnBean(RaftHost.class)
+    static DestroyedBeanTracker coracleDestroyedBeans(ConfigurableListableBeanFactory beans) {
+        return new DestroyedBeanTracker(beans);
+    }
+
+    /** Reports the application's state to a host that the application has built with the container bean. */
+    @Bean
+    @ConditionalOnBean(RaftHost.class)
+    @ConditionalOnMissingBean(RaftHostAutoConfiguration.class)
+    static BeanPostProcessor coracleOwnHostDetector(ConfigurableListableBeanFactory beans) {
+        return new BeanPostProcessor() {
+            @Override
+            public Object postProcessAfterInitialization(Object bean, String name) {
+                if (bean instanceof RaftHost host
+                        && DestroyedBeanTracker.isInjected(EntityServiceBeanProvider.BEAN_NAME, beans)) {
+                    ApplicationStateReporter.of(beans).add(host::setApplicationRunning);
+                }
+                return bean;
+            }
+        };
     }
 
     @Bean

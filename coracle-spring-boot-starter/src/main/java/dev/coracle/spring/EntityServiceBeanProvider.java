@@ -3,6 +3,7 @@ package dev.coracle.spring;
 import dev.coracle.entities.EntityHost;
 import dev.coracle.entities.Task;
 import dev.coracle.entities.TaskHandler;
+import dev.coracle.spring.ApplicationStateReporter.State;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,13 +13,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactoryUtils;
-import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.context.ApplicationListener;
-import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.context.event.ContextClosedEvent;
-import org.springframework.core.Ordered;
+import org.springframework.context.Lifecycle;
 
 /**
  * Supplies Spring beans to entities, as services and task handlers. Spring does not see those beans as dependencies of
@@ -26,17 +23,14 @@ import org.springframework.core.Ordered;
  *
  * <p>The thread that runs entity commands never creates a singleton, because the bean's initialization may be slow or
  * may itself wait for an entity command. While the application context is starting, only fully initialized singletons
- * are available. Afterward, a lazy bean is created on a background thread.
+ * are available. Afterward, a lazy bean is created on a background thread. Stopped and destroyed beans are not
+ * available, so their commands wait for the next leader.
  */
-final class EntityServiceBeanProvider
-        implements EntityHost.Container,
-                SmartInitializingSingleton,
-                ApplicationListener<ContextClosedEvent>,
-                Ordered,
-                DisposableBean {
+final class EntityServiceBeanProvider implements EntityHost.Container, SmartInitializingSingleton {
     static final String BEAN_NAME = "coracleEntityBeanContainer";
 
-    private final ConfigurableApplicationContext context;
+    private final ApplicationStateReporter application;
+    private final DestroyedBeanTracker destroyed;
     private final ConfigurableListableBeanFactory beans;
 
     /** A cache of singleton beans by type. It keeps them available while the application context closes. */
@@ -49,11 +43,12 @@ final class EntityServiceBeanProvider
     private final Map<Class<?>, CompletableFuture<?>> firstLookups = new ConcurrentHashMap<>();
 
     private volatile Map<Task<?, ?>, TaskHandlerBean<?, ?>> handlers = Map.of();
-    private volatile boolean isRunning;
+    private volatile boolean beansExist;
 
-    EntityServiceBeanProvider(ConfigurableApplicationContext context) {
-        this.context = context;
-        beans = context.getBeanFactory();
+    EntityServiceBeanProvider(ConfigurableListableBeanFactory beans, DestroyedBeanTracker destroyed) {
+        this.beans = beans;
+        this.destroyed = destroyed;
+        application = ApplicationStateReporter.of(beans);
     }
 
     @Override
@@ -65,22 +60,45 @@ final class EntityServiceBeanProvider
                         + bean.task().name() + "\"; remove one of them");
             }
         });
-        if (!found.isEmpty() && beans.getDependentBeans(BEAN_NAME).length == 0) {
+        if (!found.isEmpty() && !DestroyedBeanTracker.isInjected(BEAN_NAME, beans)) {
             LoggerFactory.getLogger(EntityServiceBeanProvider.class)
                     .warn("no host uses the TaskHandlerBeans; inject the EntityHost.Container bean where you build your"
                             + " RaftHost, and pass it to EntityHost.of(builder).container");
         }
         handlers = found;
-        isRunning = true;
+        beansExist = true;
     }
 
     @Override
     public boolean isReady(Class<?> type) {
+        State state = application.state();
+        if ((state == State.STARTING || state == State.STOPPED) && isShutDown(type)) {
+            return false;
+        }
         if (singletons.containsKey(type) || (!firstLookups.containsKey(type) && rememberIfFinished(type))) {
             return true;
         }
-        return isRunning
+        return beansExist
+                && state != State.STOPPED
                 && firstLookups.computeIfAbsent(type, this::startLookup).isDone();
+    }
+
+    private boolean isShutDown(Class<?> type) {
+        return candidates(type).stream()
+                .anyMatch(name -> destroyed.isDestroyed(name)
+                        || (application.state() == State.STOPPED
+                                && beans.getSingleton(name) instanceof Lifecycle bean
+                                && !bean.isRunning()));
+    }
+
+    /** Returns the name of the primary bean of a type if there is one, and otherwise the names of all its beans. */
+    private List<String> candidates(Class<?> type) {
+        List<String> all = List.of(beans.getBeanNamesForType(type, true, false));
+        List<String> primary = all.stream()
+                .filter(name -> beans.containsBeanDefinition(name)
+                        && beans.getMergedBeanDefinition(name).isPrimary())
+                .toList();
+        return primary.isEmpty() ? all : primary;
     }
 
     /**
@@ -88,13 +106,7 @@ final class EntityServiceBeanProvider
      * several beans, uses the primary one.
      */
     private boolean rememberIfFinished(Class<?> type) {
-        List<String> all = List.of(beans.getBeanNamesForType(type, true, false));
-        List<String> names = all.size() == 1
-                ? all
-                : all.stream()
-                        .filter(name -> beans.containsBeanDefinition(name)
-                                && beans.getMergedBeanDefinition(name).isPrimary())
-                        .toList();
+        List<String> names = candidates(type);
         Object bean = names.size() == 1 && beans.containsSingleton(names.get(0)) ? beans.getBean(names.get(0)) : null;
         // The bean may be a proxy that is not an instance of the type in its bean definition.
         if (!type.isInstance(bean)) {
@@ -141,39 +153,12 @@ final class EntityServiceBeanProvider
 
     @Override
     public boolean isRunning() {
-        return isRunning;
+        return application.isRunning() || (beansExist && application.state() == State.STARTING);
     }
 
     @Override
     @SuppressWarnings("unchecked") // The cast is safe, because each handler is stored under the task that it handles.
     public <S, I> @Nullable TaskHandler<S, I> handler(Task<S, I> task) {
         return (TaskHandler<S, I>) handlers.get(task);
-    }
-
-    @Override
-    public void onApplicationEvent(ContextClosedEvent event) {
-        // Ignore the closing of a child context, such as the management server's context.
-        if (event.getApplicationContext().equals(context)) {
-            destroy();
-        }
-    }
-
-    /**
-     * Makes this listener the first to learn that the context is closing. No task handler is then started after another
-     * listener has released resources.
-     */
-    @Override
-    public int getOrder() {
-        return HIGHEST_PRECEDENCE;
-    }
-
-    @Override
-    public boolean supportsAsyncExecution() {
-        return false;
-    }
-
-    @Override
-    public void destroy() {
-        isRunning = false;
     }
 }

@@ -5,9 +5,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -18,11 +16,7 @@ import org.springframework.beans.factory.BeanCurrentlyInCreationException;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
-import org.springframework.context.ApplicationEvent;
-import org.springframework.context.event.ApplicationListenerMethodAdapter;
 import org.springframework.context.support.AbstractApplicationContext;
-import org.springframework.core.ResolvableType;
-import org.springframework.core.annotation.AnnotationAwareOrderComparator;
 
 /**
  * Forwards the Raft member's notifications to the application's {@link RaftListener} beans.
@@ -39,7 +33,7 @@ final class ListenerBeanNotifier implements SmartInitializingSingleton, Disposab
     static final Duration PATIENCE = Duration.ofSeconds(2);
 
     private final ObjectProvider<RaftListener> beans;
-    private final AbstractApplicationContext context;
+    private final StartupEventBuffer earlyEvents;
     private final Duration patience;
     private final CompletableFuture<List<RaftListener>> created = new CompletableFuture<>();
 
@@ -51,15 +45,10 @@ final class ListenerBeanNotifier implements SmartInitializingSingleton, Disposab
 
     private volatile boolean deferred;
 
-    /**
-     * The Spring events that were published before all beans existed, and must be replayed. Each event is mapped to the
-     * Spring listeners that have already received it. Null once all beans exist. Guarded by {@code this}.
-     */
-    private @Nullable Map<ApplicationEvent, List<Object>> missed = new LinkedHashMap<>();
-
     ListenerBeanNotifier(ObjectProvider<RaftListener> beans, AbstractApplicationContext context, Duration patience) {
         this.beans = beans;
-        this.context = context;
+        earlyEvents = new StartupEventBuffer(context);
+        context.addApplicationListener(earlyEvents);
         this.patience = patience;
     }
 
@@ -92,8 +81,7 @@ final class ListenerBeanNotifier implements SmartInitializingSingleton, Disposab
         }
         for (RaftListener listener : awaitListeners()) {
             try {
-                List<Object> reached = eventListeners();
-                StartupEventBuffer.capture(event -> remember(event, reached), () -> method.invoke(listener, arguments));
+                method.invoke(listener, arguments);
             } catch (InvocationTargetException e) {
                 LoggerFactory.getLogger(ListenerBeanNotifier.class)
                         .error("a listener threw; the member continues", e.getCause());
@@ -109,54 +97,17 @@ final class ListenerBeanNotifier implements SmartInitializingSingleton, Disposab
                     .join();
         } catch (CompletionException timeout) {
             if (!deferred) {
+                earlyEvents.startRecording();
                 created.complete(early);
             }
             return created.join();
         }
     }
 
-    private List<Object> eventListeners() {
-        try {
-            return List.copyOf(context.getApplicationListeners());
-        } catch (RuntimeException concurrentRegistration) {
-            // Spring's listener collection is not thread-safe and was modified concurrently. Assume that no listener
-            // has received the event, because delivering it twice is better than losing it.
-            return List.of();
-        }
-    }
-
-    private synchronized void remember(ApplicationEvent event, List<Object> reached) {
-        if (missed != null) {
-            missed.put(event, reached);
-        }
-    }
-
-    /**
-     * Replays the Spring events that were published before the {@code @EventListener} methods were registered. The
-     * method is synchronized so that newer events cannot overtake the replayed ones.
-     */
     @Override
-    public synchronized void afterSingletonsInstantiated() {
-        if (missed != null) {
-            missed.forEach((event, reached) -> eventListeners().stream()
-                    .filter(listener -> !reached.contains(listener))
-                    .sorted(AnnotationAwareOrderComparator.INSTANCE)
-                    .forEach(listener -> replay(event, listener)));
-        }
-        missed = null;
+    public void afterSingletonsInstantiated() {
+        earlyEvents.replay();
         created.complete(deferred ? beans.orderedStream().toList() : early);
-    }
-
-    private static void replay(ApplicationEvent event, Object listener) {
-        try {
-            if (listener instanceof ApplicationListenerMethodAdapter method
-                    && method.supportsEventType(ResolvableType.forInstance(event))) {
-                method.onApplicationEvent(event);
-            }
-        } catch (RuntimeException e) {
-            LoggerFactory.getLogger(ListenerBeanNotifier.class)
-                    .error("an event listener threw; the member continues", e);
-        }
     }
 
     /**

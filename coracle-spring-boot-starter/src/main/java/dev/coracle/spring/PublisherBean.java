@@ -11,8 +11,9 @@ import java.util.concurrent.CompletionStage;
  * application's Raft member, or all groups of the application's host. The bean must not depend on the {@code Raft} or
  * {@code RaftHost} bean, because those are created later.
  *
- * <p>Publishing starts when all other beans have been created, or earlier if events have been waiting for 10 seconds.
- * It stops when the application context begins to close.
+ * <p>Publishing starts in the lifecycle phase {@code Integer.MAX_VALUE - 1}, so a {@code SmartLifecycle} that subscribes
+ * to the events needs a lower phase. The property {@code coracle.publishers.start} selects an earlier or later start.
+ * Publishing ends when the application context begins to close.
  *
  * @param <T> the event type of the topic
  */

@@ -2,6 +2,7 @@ package dev.coracle.spring;
 
 import dev.coracle.effects.Event;
 import dev.coracle.effects.Publisher;
+import dev.coracle.spring.PublisherProperties.Start;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -10,96 +11,159 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
-import org.springframework.context.ApplicationContext;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.event.ApplicationContextEvent;
 import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.core.Ordered;
 
 /**
- * Delays calls to {@link PublisherBean}s until all beans exist, and stops calling them when the context begins to
- * close. During startup and shutdown, a publisher could report success without delivering anything, which would lose
- * events. For example, Spring's {@code publishEvent} returns normally if no listener is registered.
- *
- * <p>The delay at startup is limited, because a bean that is being created may itself be waiting for an event.
+ * Calls {@link PublisherBean}s only while their subscribers are running. During startup and shutdown, a publisher could
+ * report success without delivering anything, which would lose events. For example, Spring's {@code publishEvent}
+ * returns normally if no listener is registered.
  */
+@EnableConfigurationProperties(PublisherProperties.class)
+@Import(ApplicationStateReporter.class)
 final class PublisherLifecycleGuard
-        implements ApplicationListener<ContextClosedEvent>, SmartInitializingSingleton, Ordered, DisposableBean {
-    private final ApplicationContext context;
-    private final CountDownLatch beansExist = new CountDownLatch(1);
+        implements SmartLifecycle,
+                ApplicationListener<ApplicationContextEvent>,
+                SmartInitializingSingleton,
+                Ordered,
+                DisposableBean {
+    private static final Logger LOGGER = LoggerFactory.getLogger(PublisherLifecycleGuard.class);
+
+    private final ConfigurableApplicationContext context;
+    private final Start start;
+    private final AtomicBoolean overdue = new AtomicBoolean();
+    private final AtomicInteger stops = new AtomicInteger();
+    private volatile CountDownLatch started = new CountDownLatch(1);
     private volatile boolean closed;
 
-    /**
-     * The maximum time that a call to a publisher waits for all beans to be created. Set to zero after the first wait,
-     * so that later calls are not delayed again.
-     */
+    /** The wait after which a warning is logged. With {@link Start#BEANS_CREATED}, publishing begins instead. */
     volatile Duration patience = Duration.ofSeconds(10);
 
-    PublisherLifecycleGuard(ConfigurableApplicationContext context) {
-        // Register StartupEventBuffer as an instance rather than as a bean. Spring would create a listener bean lazily,
-        // on the publisher's thread. That could deadlock with the startup thread, which may be creating another bean
-        // that waits for an event.
-        context.addApplicationListener(new StartupEventBuffer());
+    PublisherLifecycleGuard(ConfigurableApplicationContext context, PublisherProperties properties) {
         this.context = context;
+        start = properties.start();
+        if (start == Start.BEANS_CREATED) {
+            context.addApplicationListener(new SpringEventDetector());
+        }
     }
 
-    /**
-     * Wraps a publisher bean so that it is called only between the application's startup and shutdown.
-     *
-     * <p>If the context closes while a batch of events is being published, the returned stage never completes. This is
-     * harmless, because the member is about to stop and the next leader publishes the batch again.
-     */
+    /** Wraps a publisher bean so that it is called only between the application's startup and shutdown. */
     <T> Publisher<T> guard(Publisher<T> bean) {
-        return new Publisher<>() {
-            @Override
-            public CompletionStage<?> publish(List<Event<T>> events) throws Exception {
-                boolean early = !beansExist.await(patience.toMillis(), TimeUnit.MILLISECONDS);
-                patience = Duration.ZERO;
-                if (closed) {
-                    return new CompletableFuture<>();
-                }
-                AtomicBoolean hasSpringEvents = new AtomicBoolean();
-                CompletionStage<?> done =
-                        StartupEventBuffer.capture(event -> hasSpringEvents.set(true), () -> bean.publish(events));
-                if (early && hasSpringEvents.get()) {
-                    LoggerFactory.getLogger(PublisherLifecycleGuard.class)
-                            .warn(
-                                    "a PublisherBean has published Spring events before all beans exist, and is called again when they do."
-                                            + " If the start hangs, a bean waits for these events; move that wait into a SmartLifecycle");
-                    beansExist.await();
-                    return publish(events);
-                }
-                return Objects.requireNonNull(done, "publish returned null")
-                        .thenCompose(
-                                result -> closed ? new CompletableFuture<>() : CompletableFuture.completedFuture(true));
-            }
-        };
+        return events -> publish(bean, events);
     }
 
-    /**
-     * Allows calls to the publisher beans. At this point, Spring has registered all {@code @EventListener} methods, but
-     * has not started the lifecycle beans yet.
-     */
+    private <T> CompletionStage<?> publish(Publisher<T> bean, List<Event<T>> events) throws Exception {
+        int stopsBefore = stops.get();
+        boolean early = !awaitStart();
+        if (closed) {
+            return new CompletableFuture<>();
+        }
+        AtomicBoolean hasSpringEvents = new AtomicBoolean();
+        CompletionStage<?> done = SpringEventDetector.watch(hasSpringEvents, () -> bean.publish(events));
+        if (early && hasSpringEvents.get()) {
+            LOGGER.warn(
+                    "a PublisherBean has published Spring events before all beans exist, and is called again when they do."
+                            + " If the start hangs, a bean waits for these events; move that wait into a SmartLifecycle");
+            started.await();
+            return publish(bean, events);
+        }
+        return Objects.requireNonNull(done, "publish returned null").thenCompose(result -> confirm(stopsBefore));
+    }
+
+    /** Returns false if publishing must begin although not all beans exist. */
+    private boolean awaitStart() throws InterruptedException {
+        if (started.await(overdue.get() ? 0 : patience.toMillis(), TimeUnit.MILLISECONDS)) {
+            return true;
+        }
+        boolean isFirst = !overdue.getAndSet(true);
+        if (start == Start.BEANS_CREATED) {
+            return false;
+        }
+        if (isFirst) {
+            LOGGER.warn(
+                    "a PublisherBean has waited {} s for the application to start. If the startup hangs because a bean is"
+                            + " waiting for published events, move that wait into an ApplicationRunner, or set {}=beans-created",
+                    patience.toSeconds(),
+                    PublisherProperties.START);
+        }
+        started.await();
+        return true;
+    }
+
+    /** Confirms a batch, unless its subscribers may have stopped while it was being published. */
+    private CompletionStage<Boolean> confirm(int stopsBefore) {
+        if (closed) {
+            // A failure would be logged. The member is about to stop, and the next leader publishes the batch again.
+            return new CompletableFuture<>();
+        }
+        return stops.get() == stopsBefore
+                ? CompletableFuture.completedFuture(true)
+                : CompletableFuture.failedFuture(new IllegalStateException("the application context was stopped"));
+    }
+
+    private void reach(Start point) {
+        if (start == point) {
+            started.countDown();
+        }
+    }
+
     @Override
     public void afterSingletonsInstantiated() {
-        beansExist.countDown();
+        reach(Start.BEANS_CREATED);
     }
 
     @Override
-    public void onApplicationEvent(ContextClosedEvent event) {
-        // Ignore the closing of a child context, such as the management server's context.
-        if (event.getApplicationContext().equals(context)) {
+    public void start() {
+        reach(Start.LIFECYCLE);
+    }
+
+    @Override
+    public void stop() {
+        if (isRunning()) {
+            started = new CountDownLatch(1);
+            stops.incrementAndGet();
+        }
+    }
+
+    @Override
+    public boolean isRunning() {
+        return start == Start.LIFECYCLE && started.getCount() == 0 && !closed;
+    }
+
+    /** Precedes the default phase, so that a lifecycle bean of that phase can wait for events. */
+    @Override
+    public int getPhase() {
+        return DEFAULT_PHASE - 1;
+    }
+
+    @Override
+    public void onApplicationEvent(ApplicationContextEvent event) {
+        // Ignore child contexts, such as the management server's context.
+        if (!event.getApplicationContext().equals(context)) {
+            return;
+        }
+        if (event instanceof ContextRefreshedEvent) {
+            reach(Start.CONTEXT_REFRESHED);
+        } else if (event instanceof ContextClosedEvent) {
+            // Keep publishing during the handover, whichever of the two listeners Spring calls first.
+            ApplicationStateReporter.of(context).stop();
             destroy();
         }
     }
 
-    /**
-     * Returns the highest precedence, so that publishing stops before the application's own shutdown listeners release
-     * any resources that the publishers need.
-     */
+    /** Stops publishing before the application's own shutdown listeners release any resources. */
     @Override
     public int getOrder() {
         return HIGHEST_PRECEDENCE;
@@ -110,13 +174,10 @@ final class PublisherLifecycleGuard
         return false;
     }
 
-    /**
-     * Stops all further calls to the publisher beans. If the application fails to start, this also unblocks the threads
-     * that are waiting to publish.
-     */
+    /** Stops all further calls to the publisher beans. After a failed startup, this also unblocks the waiting threads. */
     @Override
     public void destroy() {
         closed = true;
-        beansExist.countDown();
+        started.countDown();
     }
 }

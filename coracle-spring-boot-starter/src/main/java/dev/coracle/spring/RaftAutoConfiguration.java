@@ -85,7 +85,9 @@ public class RaftAutoConfiguration {
                     .orderedStream()
                     .forEach(customizer -> ((RaftCustomizer<Object, Object, StateMachine<Object, Object>>) customizer)
                             .customize(builder));
-            return builder.start();
+            Raft<?, ?, ?> raft = builder.applicationRunning(false).start();
+            ApplicationStateReporter.of(beans).add(raft::setApplicationRunning);
+            return raft;
         } catch (IllegalArgumentException | StartException | StorageException e) {
             throw new MemberNotStartedException("the Raft member", e);
         }

@@ -67,6 +67,7 @@ public class RaftHostAutoConfiguration {
             RaftProperties properties,
             HostProperties hostProperties,
             Environment environment,
+            ConfigurableListableBeanFactory beans,
             ObjectProvider<StateMachineGroup> machine,
             ObjectProvider<ListenerBeanNotifier> listeners,
             ObjectProvider<GroupType<?, ?, ?>> types,
@@ -96,7 +97,10 @@ public class RaftHostAutoConfiguration {
             HostPropertiesMapper.declare(builder, types.orderedStream().toList(), hostProperties, environment);
             RaftProperties.set(properties.dataDirectory(), builder::dataDirectory);
             customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
-            return properties.inMemory() ? startInTemporaryDirectory(builder) : builder.start();
+            builder.applicationRunning(false);
+            RaftHost host = properties.inMemory() ? startInTemporaryDirectory(builder) : builder.start();
+            ApplicationStateReporter.of(beans).add(host::setApplicationRunning);
+            return host;
         } catch (IllegalArgumentException | StartException | StorageException | IOException e) {
             throw new MemberNotStartedException("the Raft host", e);
         }

@@ -105,6 +105,7 @@ final class RaftPropertyValidator {
             case APPLICATION ->
                 StoreConfiguredCondition.isSetting(name)
                         || HostProperties.isSetting(name)
+                        || PublisherProperties.isSetting(name)
                         || RocksDbProperties.isSetting(name);
             case STORE ->
                 Arrays.stream(StoreProperties.class.getRecordComponents())

@@ -20,6 +20,7 @@ import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import org.springframework.scheduling.TaskScheduler;
@@ -45,6 +46,7 @@ public class StoreAutoConfiguration {
     @ConditionalOnClass(Store.class)
     @ConditionalOnMissingBean(Store.class)
     @EnableConfigurationProperties({StoreProperties.class, StoreProperties.Shared.class})
+    @Import(ApplicationStateReporter.class)
     static class FromProperties {
         @Bean
         @Conditional(RaftHostAutoConfiguration.Requested.class)
@@ -101,12 +103,15 @@ public class StoreAutoConfiguration {
                         SslBundleConfigurer.secure(client, ConfigurableRaftGroup.STORE, properties, bundles::getObject);
                     });
                 }
-                return builder.start(member -> {
+                Store store = builder.start(member -> {
+                    member.applicationRunning(false);
                     properties.applyTo(member, ConfigurableRaftGroup.STORE);
                     beans.getBeanProvider(RequestObserver.class).ifUnique(member::requestObserver);
                     SslBundleConfigurer.secure(member, ConfigurableRaftGroup.STORE, properties, bundles::getObject);
                     observer.ifAvailable(present -> present.observe(member));
                 });
+                ApplicationStateReporter.of(beans).add(store.member().orElseThrow()::setApplicationRunning);
+                return store;
             } catch (IllegalArgumentException e) {
                 throw new MemberNotStartedException(SUBJECT, ConfigurableRaftGroup.STORE.renamed(e));
             } catch (StartException | StorageException e) {

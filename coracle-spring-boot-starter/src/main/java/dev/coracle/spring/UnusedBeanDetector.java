@@ -95,7 +95,7 @@ record UnusedBeanDetector(
     }
 
     private boolean isInjected(String name) {
-        return beans.getDependentBeans(name).length > 0;
+        return DestroyedBeanTracker.isInjected(name, beans);
     }
 
     private boolean isPassedOn(String name) {

@@ -25,6 +25,7 @@ import io.micrometer.observation.ObservationRegistry;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -32,12 +33,16 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.framework.ProxyFactoryBean;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -326,6 +331,79 @@ class EntityServiceBeanProviderTest {
                     assertThat(pendingTasks).isCompletedWithValue(1L);
                     assertThat(handler.sent).containsExactly("hello");
                 });
+    }
+
+    static class ClosingServices {
+        /** Is destroyed after the services, and before the host. */
+        @Bean
+        DisposableBean observer(Entities<String> notes, EntityHost.Container container, Results results) {
+            return () -> {
+                Stream.of(Plain.class, Late.class, Preferred.class)
+                        .forEach(type -> results.values.add(container.isReady(type)));
+                results.values.add(use(notes, Preferred.class));
+            };
+        }
+
+        @Bean
+        AutoCloseable pool() {
+            return () -> {};
+        }
+
+        @Bean
+        @DependsOn("pool")
+        Plain usedBefore() {
+            return () -> "plain";
+        }
+
+        @Bean
+        @DependsOn("pool")
+        Late neverUsed() {
+            return () -> "late";
+        }
+
+        @Bean
+        Preferred withNothingToClose() {
+            return () -> "usable";
+        }
+
+        @Bean
+        InitializingBean last(Entities<String> notes, Results results) {
+            return () -> {
+                use(notes, Plain.class);
+                if (results.failsRefresh) {
+                    throw new IllegalStateException("the database is down");
+                }
+            };
+        }
+    }
+
+    record Results(boolean failsRefresh, List<Object> values) {}
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aCommandNeverGetsADestroyedBean(boolean failsRefresh) {
+        Results results = new Results(failsRefresh, new ArrayList<>());
+        host.withUserConfiguration(ClosingServices.class)
+                .withBean(Results.class, () -> results)
+                .run(context -> assertThat(context.getStartupFailure() != null).isEqualTo(failsRefresh));
+        assertThat(results.values).containsExactly(false, false, true, "usable");
+    }
+
+    @Test
+    void aTypeThatOnlyACustomizerDeclaresGetsBeans() {
+        new ApplicationContextRunner()
+                .withConfiguration(
+                        AutoConfigurations.of(RaftHostAutoConfiguration.class, EntitiesAutoConfiguration.class))
+                .withPropertyValues(
+                        "coracle.host.enabled=true",
+                        "coracle.raft-address=127.0.0.1:0",
+                        "coracle.in-memory=true",
+                        "coracle.segment-bytes=4MB",
+                        "coracle.request-timeout=60s")
+                .withBean(RaftHostCustomizer.class, () -> builder -> NOTES.addTo(builder, 1))
+                .withBean(Plain.class, () -> () -> "plain")
+                .run(context -> assertThat(use(Entities.of(context.getBean(RaftHost.class), NOTES), Plain.class))
+                        .isEqualTo("plain"));
     }
 
     @Test

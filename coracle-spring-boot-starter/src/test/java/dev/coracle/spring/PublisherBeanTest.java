@@ -11,9 +11,10 @@ import dev.coracle.Usage;
 import dev.coracle.effects.ActiveValueStateMachine;
 import dev.coracle.effects.Publisher;
 import dev.coracle.effects.Topic;
+import dev.coracle.spring.PublisherProperties.Start;
+import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -24,10 +25,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
@@ -166,7 +169,7 @@ class PublisherBeanTest {
 
     @Test
     void aFailedStartReleasesThePublishersThread() throws Exception {
-        PublisherLifecycleGuard gate = new PublisherLifecycleGuard(new GenericApplicationContext());
+        PublisherLifecycleGuard gate = newGuard(Start.LIFECYCLE);
         gate.destroy();
         assertThat(gate.guard(events -> fail("called")).publish(List.of())).isNotDone();
     }
@@ -176,25 +179,35 @@ class PublisherBeanTest {
         try (var context = new AnnotationConfigApplicationContext()) {
             context.register(PublisherLifecycleGuard.class, Inbox.class);
             // Runs when the @EventListener methods are registered, but before the replay.
+            context.registerBean(SmartInitializingSingleton.class, () -> () -> notifyListener(context, 2));
             context.registerBean(
-                    SmartInitializingSingleton.class,
-                    () -> () -> context.getBean(ListenerBeanNotifier.class)
-                            .forMember()
-                            .get(0)
-                            .onLeadershipGained(2));
-            context.registerBean(RaftListener.class, () -> new Shop().listener(context));
+                    RaftListener.class,
+                    () -> new Shop().listener(event -> onOtherThread(() -> context.publishEvent(event))));
             context.registerBean(
                     ListenerBeanNotifier.class,
                     () -> new ListenerBeanNotifier(
                             context.getBeanProvider(RaftListener.class), context, Duration.ZERO));
             context.registerBean("slow", Boolean.class, () -> {
-                context.getBean(ListenerBeanNotifier.class).forMember().get(0).onLeadershipGained(1);
+                notifyListener(context, 1);
+                context.publishEvent(new News("from the startup thread"));
                 return true;
             });
             context.refresh();
 
             assertThat(context.getBean(Inbox.class).heard).containsExactly("leads", "leads");
         }
+    }
+
+    private static void notifyListener(GenericApplicationContext context, long term) {
+        context.getBean(ListenerBeanNotifier.class).forMember().get(0).onLeadershipGained(term);
+    }
+
+    private static void onOtherThread(Runnable action) {
+        CompletableFuture.runAsync(action, task -> new Thread(task).start()).join();
+    }
+
+    private static PublisherLifecycleGuard newGuard(Start start) {
+        return new PublisherLifecycleGuard(new GenericApplicationContext(), new PublisherProperties(start));
     }
 
     static class Inbox {
@@ -212,8 +225,8 @@ class PublisherBeanTest {
     }
 
     @Test
-    void aBeanThatWaitsForAPublisherDoesNotHangTheStart() throws Exception {
-        PublisherLifecycleGuard gate = new PublisherLifecycleGuard(new GenericApplicationContext());
+    void beansCreatedLimitsTheWait() throws Exception {
+        PublisherLifecycleGuard gate = newGuard(Start.BEANS_CREATED);
         gate.patience = Duration.ofMillis(1);
         assertThat(gate.guard(Publisher.blocking(events -> {})).publish(List.of()))
                 .isCompleted();
@@ -230,6 +243,7 @@ class PublisherBeanTest {
                 return gate.guard(Publisher.blocking(events -> context.publishEvent(new News("sum"))))
                         .publish(List.of());
             });
+            TestPropertyValues.of("coracle.publishers.start=beans-created").applyTo(context);
             context.register(Inbox.class);
             context.registerBean("gate", PublisherLifecycleGuard.class);
             context.registerBean("slow", Boolean.class, () -> {
@@ -246,32 +260,54 @@ class PublisherBeanTest {
         }
     }
 
-    @Test
-    void publishersRunBeforeLifecycleBeansStart() {
-        try (var context = new AnnotationConfigApplicationContext()) {
-            List<Boolean> published = new ArrayList<>();
-            context.register(PublisherLifecycleGuard.class);
-            context.registerBean(SmartLifecycle.class, () -> new SmartLifecycle() {
-                @Override
-                public void start() {
-                    PublisherLifecycleGuard gate = context.getBean(PublisherLifecycleGuard.class);
-                    gate.patience = Duration.ofDays(1);
-                    assertThatCode(() -> gate.guard(Publisher.blocking(events -> published.add(true)))
-                                    .publish(List.of()))
-                            .doesNotThrowAnyException();
-                }
-
-                @Override
-                public void stop() {}
-
-                @Override
-                public boolean isRunning() {
-                    return false;
-                }
+    @ParameterizedTest
+    @CsvSource({
+        "beans-created, 0, true",
+        ", 2147483645, false",
+        ", 2147483647, true",
+        "context-refreshed, 2147483647, false"
+    })
+    void thePropertySelectsWhetherPublishersRunInAPhase(String start, int phase, boolean runs) throws Exception {
+        try (var context = new AnnotationConfigApplicationContext();
+                Warnings warnings = new Warnings()) {
+            if (start != null) {
+                TestPropertyValues.of("coracle.publishers.start=" + start).applyTo(context);
+            }
+            var publishing = new FutureTask<>(() -> {
+                PublisherLifecycleGuard gate = context.getBean(PublisherLifecycleGuard.class);
+                gate.patience = runs ? Duration.ofDays(1) : Duration.ZERO;
+                return gate.guard(Publisher.blocking(events -> {})).publish(List.of());
             });
+            context.register(PublisherLifecycleGuard.class);
+            context.registerBean(
+                    SmartLifecycle.class,
+                    () -> new CallbackLifecycle(
+                            phase,
+                            () -> {
+                                new Thread(publishing).start();
+                                Await.until(() -> publishing.isDone()
+                                        || warnings.lines.stream()
+                                                .anyMatch(line -> line.contains("coracle.publishers.start")));
+                                assertThat(publishing.isDone()).isEqualTo(runs);
+                            },
+                            () -> {}));
             context.refresh();
+            assertThat(publishing.get()).isCompleted();
+        }
+    }
 
-            assertThat(published).hasSize(1);
+    @Test
+    void aBatchThatOverlapsAStopIsRetriedAfterTheRestart() throws Exception {
+        try (var context = new AnnotationConfigApplicationContext(PublisherLifecycleGuard.class)) {
+            CompletableFuture<Boolean> stored = new CompletableFuture<>();
+            Publisher<Long> publisher =
+                    context.getBean(PublisherLifecycleGuard.class).guard(events -> stored);
+            var overlapping = publisher.publish(List.of());
+            context.stop();
+            context.start();
+            stored.complete(true);
+            assertThat(overlapping).isCompletedExceptionally();
+            assertThat(publisher.publish(List.of())).isCompleted();
         }
     }
 }

@@ -25,14 +25,16 @@ public final class ApplicationState {
         return running && !closing;
     }
 
-    /** Returns whether the application has ever reported its state. */
+    /** Returns whether the application has ever reported that it is starting or stopping. */
     public boolean isReported() {
         return reported;
     }
 
     /** Sets the state, and returns a future that completes when all listeners have reacted. */
     public CompletableFuture<?> setRunning(boolean value) {
-        reported = true;
+        if (!value) {
+            reported = true;
+        }
         running = value;
         return CompletableFuture.allOf(
                 listeners.stream().map(Listener::onApplicationState).toArray(CompletableFuture<?>[]::new));

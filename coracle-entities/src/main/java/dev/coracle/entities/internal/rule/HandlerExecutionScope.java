@@ -70,7 +70,7 @@ public final class HandlerExecutionScope implements RowSource {
             awaitedService = type;
             throw fail(
                     RequestFailureReason.Kind.UNDECODABLE,
-                    "the leader has not finished creating the service " + type.getName());
+                    "the leader has not finished creating the service " + type.getName() + ", or has shut it down");
         }
         T service = services.service(type);
         if (service == null) {
