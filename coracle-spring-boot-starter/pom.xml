@@ -14,6 +14,10 @@
     <!-- The last version that was published. -->
     <shedlock-test-support.version>6.6.1</shedlock-test-support.version>
     <spring-boot-4.version>4.2.0</spring-boot-4.version>
+    <!-- The profiles `full` and `long` enable the tests with Spring Boot 4. -->
+    <spring-boot-4.phase>none</spring-boot-4.phase>
+    <spring-boot-4.includes>**/*Test.java</spring-boot-4.includes>
+    <spring-boot-4.excluded.groups>long,boot-3</spring-boot-4.excluded.groups>
     <spring-7.version>7.1.0</spring-7.version>
     <spring-integration-7.version>7.2.0</spring-integration-7.version>
     <shedlock-7.version>7.2.1</shedlock-7.version>
@@ -83,6 +87,41 @@
             <classpathDependencyExclude>org.springframework.boot:spring-boot-health</classpathDependencyExclude>
           </classpathDependencyExcludes>
         </configuration>
+        <executions>
+          <!-- Runs the tests again with Spring Boot 4. The tag boot-3 marks expensive tests whose subject is not Spring Boot. -->
+          <execution>
+            <id>spring-boot-4</id>
+            <phase>${spring-boot-4.phase}</phase>
+            <goals><goal>test</goal></goals>
+            <configuration>
+              <reportNameSuffix>spring-boot-4</reportNameSuffix>
+              <argLine>--enable-native-access=ALL-UNNAMED ${coracle.test.jvm} ${coracle.test.jvm.options} -XX:+UnlockDiagnosticVMOptions -XX:+BytecodeVerificationRemote</argLine>
+              <excludedGroups>${spring-boot-4.excluded.groups}</excludedGroups>
+              <includes><include>${spring-boot-4.includes}</include></includes>
+              <excludes><exclude>**/ShedLockSuiteLongTest.java</exclude><exclude>**/*$*</exclude></excludes>
+              <classpathDependencyExcludes combine.self="override">
+                <classpathDependencyExclude>org.springframework:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.springframework.boot:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.springframework.integration:*</classpathDependencyExclude>
+                <classpathDependencyExclude>io.micrometer:*</classpathDependencyExclude>
+                <classpathDependencyExclude>io.projectreactor:*</classpathDependencyExclude>
+                <classpathDependencyExclude>net.javacrumbs.shedlock:shedlock-core</classpathDependencyExclude>
+                <classpathDependencyExclude>net.javacrumbs.shedlock:shedlock-spring</classpathDependencyExclude>
+              </classpathDependencyExcludes>
+              <additionalClasspathDependencies>
+                <additionalClasspathDependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-actuator-autoconfigure</artifactId><version>${spring-boot-4.version}</version></additionalClasspathDependency>
+                <additionalClasspathDependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-micrometer-metrics</artifactId><version>${spring-boot-4.version}</version></additionalClasspathDependency>
+                <additionalClasspathDependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-health</artifactId><version>${spring-boot-4.version}</version></additionalClasspathDependency>
+                <additionalClasspathDependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-test</artifactId><version>${spring-boot-4.version}</version></additionalClasspathDependency>
+                <additionalClasspathDependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-webmvc</artifactId><version>${spring-boot-4.version}</version></additionalClasspathDependency>
+                <additionalClasspathDependency><groupId>org.springframework</groupId><artifactId>spring-webmvc</artifactId><version>${spring-7.version}</version></additionalClasspathDependency>
+                <additionalClasspathDependency><groupId>org.springframework</groupId><artifactId>spring-test</artifactId><version>${spring-7.version}</version></additionalClasspathDependency>
+                <additionalClasspathDependency><groupId>org.springframework.integration</groupId><artifactId>spring-integration-core</artifactId><version>${spring-integration-7.version}</version></additionalClasspathDependency>
+                <additionalClasspathDependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-spring</artifactId><version>${shedlock-7.version}</version><exclusions><exclusion><groupId>org.springframework</groupId><artifactId>*</artifactId></exclusion><exclusion><groupId>org.slf4j</groupId><artifactId>*</artifactId></exclusion></exclusions></additionalClasspathDependency>
+              </additionalClasspathDependencies>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -100,47 +139,17 @@
   <profiles>
     <profile>
       <id>full</id>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <executions>
-              <!-- Runs the tests again with Spring Boot 4. The tag boot-3 marks expensive tests whose subject is not Spring Boot. -->
-              <execution>
-                <id>spring-boot-4</id>
-                <goals><goal>test</goal></goals>
-                <configuration>
-                  <reportNameSuffix>spring-boot-4</reportNameSuffix>
-                  <argLine>--enable-native-access=ALL-UNNAMED ${coracle.test.jvm} ${coracle.test.jvm.options} -XX:+UnlockDiagnosticVMOptions -XX:+BytecodeVerificationRemote</argLine>
-                  <excludedGroups>long,boot-3</excludedGroups>
-                  <excludes><exclude>**/*LongTest.java</exclude><exclude>**/*$*</exclude></excludes>
-                  <classpathDependencyExcludes combine.self="override">
-                    <classpathDependencyExclude>org.springframework:*</classpathDependencyExclude>
-                    <classpathDependencyExclude>org.springframework.boot:*</classpathDependencyExclude>
-                    <classpathDependencyExclude>org.springframework.integration:*</classpathDependencyExclude>
-                    <classpathDependencyExclude>io.micrometer:*</classpathDependencyExclude>
-                    <classpathDependencyExclude>io.projectreactor:*</classpathDependencyExclude>
-                    <classpathDependencyExclude>net.javacrumbs.shedlock:shedlock-core</classpathDependencyExclude>
-                    <classpathDependencyExclude>net.javacrumbs.shedlock:shedlock-spring</classpathDependencyExclude>
-                  </classpathDependencyExcludes>
-                  <additionalClasspathDependencies>
-                    <additionalClasspathDependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-actuator-autoconfigure</artifactId><version>${spring-boot-4.version}</version></additionalClasspathDependency>
-                    <additionalClasspathDependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-micrometer-metrics</artifactId><version>${spring-boot-4.version}</version></additionalClasspathDependency>
-                    <additionalClasspathDependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-health</artifactId><version>${spring-boot-4.version}</version></additionalClasspathDependency>
-                    <additionalClasspathDependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-test</artifactId><version>${spring-boot-4.version}</version></additionalClasspathDependency>
-                    <additionalClasspathDependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-webmvc</artifactId><version>${spring-boot-4.version}</version></additionalClasspathDependency>
-                    <additionalClasspathDependency><groupId>org.springframework</groupId><artifactId>spring-webmvc</artifactId><version>${spring-7.version}</version></additionalClasspathDependency>
-                    <additionalClasspathDependency><groupId>org.springframework</groupId><artifactId>spring-test</artifactId><version>${spring-7.version}</version></additionalClasspathDependency>
-                    <additionalClasspathDependency><groupId>org.springframework.integration</groupId><artifactId>spring-integration-core</artifactId><version>${spring-integration-7.version}</version></additionalClasspathDependency>
-                    <additionalClasspathDependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-spring</artifactId><version>${shedlock-7.version}</version><exclusions><exclusion><groupId>org.springframework</groupId><artifactId>*</artifactId></exclusion><exclusion><groupId>org.slf4j</groupId><artifactId>*</artifactId></exclusion></exclusions></additionalClasspathDependency>
-                  </additionalClasspathDependencies>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
+      <properties>
+        <spring-boot-4.phase>test</spring-boot-4.phase>
+      </properties>
+    </profile>
+    <profile>
+      <id>long</id>
+      <properties>
+        <spring-boot-4.phase>test</spring-boot-4.phase>
+        <spring-boot-4.includes>**/RollingRestartLongTest.java</spring-boot-4.includes>
+        <spring-boot-4.excluded.groups>boot-3</spring-boot-4.excluded.groups>
+      </properties>
     </profile>
   </profiles>
 </project>

@@ -340,5 +340,10 @@ public enum Invariant {
      * If a replica fails or hangs at startup although its group works on other hosts, the replica's host does not
      * report itself as ready. A rolling deployment of a faulty release therefore stops at the first host.
      */
-    BAD_RELEASES_HALT
+    BAD_RELEASES_HALT,
+    /**
+     * A process whose application is starting or stopping remains a leader only if no voter's application is running.
+     * Every group has a leader even if no application is running.
+     */
+    RUNNING_APPLICATIONS_LEAD
 }

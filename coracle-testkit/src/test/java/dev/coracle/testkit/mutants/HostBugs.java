@@ -7,6 +7,12 @@ import java.util.List;
 final class HostBugs {
     static final List<Mutant> ALL = List.of(
             new Mutant(
+                    "a stopping leader looks for a successor only once",
+                    "RUNNING_APPLICATIONS_LEAD",
+                    "internal/member/RunningLeaderPreference.java",
+                    "!retryScheduled.getAndSet(true)",
+                    "retryScheduled.get()"),
+            new Mutant(
                     "the journal is not synced",
                     "DURABLE_BEFORE_SAID",
                     "wal/shared/SharedJournal.java",

@@ -72,6 +72,7 @@ public final class MultiGroupSimulation<C, R extends @Nullable Object, S extends
 
     private final long seed;
     private final boolean triesStaleName;
+    private final boolean stopsApplications;
     private final boolean rollsOut;
     private final Supplier<? extends Workload<C, R, S>> workloads;
     private final FaultAndOperationFilter plan;
@@ -196,6 +197,7 @@ public final class MultiGroupSimulation<C, R extends @Nullable Object, S extends
         rollsOut = places
                 ? seed % 3 == 0 && options.faults().contains(Fault.EMPTY_DISK)
                 : SimulatedKubernetesRollout.isPartOf(seed, options.faults());
+        stopsApplications = ApplicationStateScenario.isPartOf(seed, options.faults());
         triesStaleName = !places && options.faults().contains(Fault.STALE_NAME) && seed % 4 == 1;
         sendsHarmfulRequest = !places && options.faults().contains(Fault.HANGING_MACHINE) && random.nextInt(4) == 0;
     }
@@ -315,6 +317,9 @@ public final class MultiGroupSimulation<C, R extends @Nullable Object, S extends
             // checkpoint in the background, even after it has caught up.
             steps.recover(
                     processes.time().plus(SimulationTimeouts.RECOVERY_LIMIT).toNanos());
+        }
+        if (stopsApplications) {
+            new ApplicationStateScenario(cluster, callsDuringFaults).run(operator.voters(), new SplittableRandom(seed));
         }
         if (triesStaleName) {
             new StaleDnsScenario(loads.get(0).target()).run(operator);

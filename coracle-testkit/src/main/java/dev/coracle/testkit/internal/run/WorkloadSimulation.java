@@ -52,6 +52,7 @@ public final class WorkloadSimulation<C, R extends @Nullable Object, S extends S
 
     private final long seed;
     private final boolean triesStaleName;
+    private final boolean stopsApplications;
     private final boolean rollsOut;
     private final int actions;
     private final SingleGroupCluster<RequestIdEnvelope<C>, RequestIdEnvelope<R>> cluster;
@@ -147,6 +148,7 @@ public final class WorkloadSimulation<C, R extends @Nullable Object, S extends S
                 releases,
                 !settings.leases());
         rollsOut = SimulatedKubernetesRollout.isPartOf(seed, options.faults());
+        stopsApplications = ApplicationStateScenario.isPartOf(seed, options.faults());
         triesStaleName = options.faults().contains(Fault.STALE_NAME) && seed % 4 == 1;
         harmfulRequest = options.faults().contains(Fault.HANGING_MACHINE) && random.nextInt(3) == 0
                 ? new PoisonRequestScenario<>(
@@ -223,6 +225,9 @@ public final class WorkloadSimulation<C, R extends @Nullable Object, S extends S
                     processes.time().compareTo(MAX_RUN_TIME) < 0,
                     "the last queries are not answered");
             processes.run(CommonSimulationSteps.STEP);
+        }
+        if (stopsApplications) {
+            new ApplicationStateScenario(cluster, callsDuringFaults).run(operator.voters(), new SplittableRandom(seed));
         }
         if (triesStaleName) {
             new StaleDnsScenario(new FaultInjectionTarget(cluster, clients, inspections::write)).run(operator);
