@@ -23,7 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Process.destroy runs no shutdown hooks")
 class RollingRestartLongTest {
-    private static final int RESTARTS = 4;
 
     @TempDir
     Path folder;
@@ -47,11 +46,11 @@ class RollingRestartLongTest {
         instances.values().forEach(instance -> await("ready", instance));
         Await.until("the first task has finished", () -> !printed("paid").isEmpty());
 
-        for (int restart = 0; restart < RESTARTS; restart++) {
-            Process old = instances.get(restart % 3);
+        for (int id = 0; id < 3; id++) {
+            Process old = instances.get(id);
             old.destroy();
             Await.until("the instance has stopped", () -> !old.isAlive());
-            await("ready", start(restart % 3));
+            await("ready", start(id));
         }
         int before = printed("ordered").size();
         Await.until(

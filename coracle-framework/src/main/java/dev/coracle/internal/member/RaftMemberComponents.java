@@ -447,7 +447,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
     /** Sets the application's state for all groups of the process. The future completes after their handovers. */
     @SuppressWarnings("NullAway") // The checker does not know that a Void is always null.
     public CompletableFuture<@Nullable Void> setApplicationRunning(boolean running) {
-        RequestPromise<@Nullable Void> promise = resources.callbacks.newPromise();
+        RequestPromise<@Nullable Void> promise = resources.callbacks.newUnguardedPromise();
         var unused = settings.application.setRunning(running).thenRun(() -> promise.answer(null));
         return promise;
     }

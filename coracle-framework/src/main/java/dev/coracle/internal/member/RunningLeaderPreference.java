@@ -127,7 +127,7 @@ final class RunningLeaderPreference implements ApplicationState.Listener {
         }
 
         private boolean isNeeded() {
-            return term != 0 && term == leadingTerm && !application.isRunning() && !resources.lifecycle.hasStopped();
+            return term != 0 && term == leadingTerm && !application.isRunning() && !resources.timer.isClosed();
         }
 
         void start() {
@@ -147,8 +147,14 @@ final class RunningLeaderPreference implements ApplicationState.Listener {
             var unused = RunningVoterFinder.find(local, voters, probeNanos).thenAccept(successor -> {
                 if (successor == RawNode.NONE || !isNeeded()) {
                     finish();
-                } else {
+                } else if (local.finishTasks()) {
                     transfer(local, successor, voters);
+                } else {
+                    // Choose again afterward, because the successor may stop in the meantime.
+                    local.afterTasks(
+                            probeNanos,
+                            ReplyCallbackFactory.of(done -> {}, failure -> finish()),
+                            deadlineNanos -> offer(local, voters));
                 }
             });
         }

@@ -16,6 +16,7 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
 import dev.coracle.node.text.Phrase;
+import dev.coracle.raft.RawNode;
 import dev.coracle.raft.Status;
 import java.time.Duration;
 import java.util.Comparator;
@@ -142,13 +143,46 @@ public record LeaderTaskContext(
                         "no other voter is ready to take over from the leader, " + MemberIds.nameOf(node.id())));
                 return;
             }
-            if (finishTasks()) {
-                transferToFirst(candidates, deadlineNanos, reply);
+            // The other voters run the same application. If it does not report its state, they all count as running.
+            if (application.isReported()) {
+                handOverToRunning(voters, candidates, deadlineNanos - clock.nanoTime(), reply);
             } else {
-                // Choose again afterward, because the successor may stop in the meantime.
-                afterTasks(deadlineNanos - clock.nanoTime(), reply, renewed -> handOver(voters, renewed, reply));
+                handOverAfterTasks(voters, candidates, deadlineNanos, reply);
             }
         }));
+    }
+
+    /** Prefers a candidate whose application is running. */
+    private void handOverToRunning(List<Long> voters, List<Long> candidates, long timeoutNanos, Reply<?> reply) {
+        var unused = RunningVoterFinder.find(this, candidates, electionNanos / 2)
+                .thenAccept(running -> {
+                    long deadlineNanos = clock.nanoTime() + timeoutNanos;
+                    if (running == RawNode.NONE && !application.isRunning()) {
+                        // The whole cluster is stopping or starting, and the tasks' resources may be closed, so do not
+                        // wait.
+                        transferNow(
+                                candidates.get(0),
+                                deadlineNanos,
+                                ReplyCallbackFactory.of(
+                                        leader -> reply.failed(notLeader(leader)),
+                                        failure -> reply.failed(new Failure(
+                                                Failure.Kind.TRANSFERRING, failure.leader(), failure.text()))));
+                    } else {
+                        List<Long> ordered = candidates.stream()
+                                .sorted(Comparator.comparing(id -> !id.equals(running)))
+                                .toList();
+                        handOverAfterTasks(voters, ordered, deadlineNanos, reply);
+                    }
+                });
+    }
+
+    private void handOverAfterTasks(List<Long> voters, List<Long> candidates, long deadlineNanos, Reply<?> reply) {
+        if (finishTasks()) {
+            transferToFirst(candidates, deadlineNanos, reply);
+        } else {
+            // Choose again afterward, because the successor may stop in the meantime.
+            afterTasks(deadlineNanos - clock.nanoTime(), reply, renewed -> handOver(voters, renewed, reply));
+        }
     }
 
     /**
@@ -196,7 +230,7 @@ public record LeaderTaskContext(
     }
 
     /** Waits for the running tasks, and then calls {@code next} with a deadline that is {@code timeoutNanos} away. */
-    private void afterTasks(long timeoutNanos, Reply<?> reply, LongConsumer next) {
+    public void afterTasks(long timeoutNanos, Reply<?> reply, LongConsumer next) {
         long leader = node.view().leader();
         if (leader != node.id() || timer.isClosed()) {
             reply.failed(
