@@ -44,6 +44,7 @@ final class RocksDbShard extends RocksDbStateMachine<ShardRequest, ShardResponse
 
     @Override
     public synchronized void open(Path directory) throws IOException, StorageException {
+        scanner.knownEmpty.clear();
         super.open(directory);
         try {
             state.load();
@@ -88,6 +89,17 @@ final class RocksDbShard extends RocksDbStateMachine<ShardRequest, ShardResponse
 
         @Override
         public void write(List<Batch.Write> writes) {
+            synchronized (RocksDbShard.this) {
+                store(writes);
+                for (Batch.Write write : writes) {
+                    if (write.value() != null) {
+                        scanner.knownEmpty.onPut(write.key());
+                    }
+                }
+            }
+        }
+
+        private void store(List<Batch.Write> writes) {
             RocksDbShard.this.write(batch -> {
                 for (Batch.Write write : writes) {
                     byte[] value = write.value();

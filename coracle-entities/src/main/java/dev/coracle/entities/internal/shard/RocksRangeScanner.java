@@ -3,6 +3,7 @@ package dev.coracle.entities.internal.shard;
 import dev.coracle.entities.internal.format.RowKeys;
 import java.io.File;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.BiPredicate;
 import org.rocksdb.FlushOptions;
@@ -52,6 +53,9 @@ final class RocksRangeScanner {
     /** The keys with {@code from <= key < end}. */
     record Range(byte[] from, byte[] end) {}
 
+    /** The caller must report each new row to this cache. */
+    final EmptyRangeCache knownEmpty = new EmptyRangeCache();
+
     private long skippedSinceFlush;
 
     /**
@@ -60,13 +64,18 @@ final class RocksRangeScanner {
      */
     List<Range> scan(RocksDB db, byte[] from, byte[] end, boolean descending, BiPredicate<byte[], byte[]> visitor)
             throws RocksDBException {
+        byte[] lowKey = descending ? from : knownEmpty.skipForward(from);
+        byte[] highKey = descending ? knownEmpty.skipBackward(end) : end;
+        if (Arrays.compareUnsigned(lowKey, highKey) >= 0) {
+            return List.of();
+        }
         // Enable RocksDB's performance counters on each call, because the setting is per thread.
         db.setPerfLevel(PerfLevel.ENABLE_COUNT);
         List<Range> empty = new ArrayList<>();
         long skipped = 0;
         try (PerfContext counters = db.getPerfContext();
-                Slice low = new Slice(from);
-                Slice high = new Slice(end);
+                Slice low = new Slice(lowKey);
+                Slice high = new Slice(highKey);
                 ReadOptions bounds = new ReadOptions().setIterateLowerBound(low).setIterateUpperBound(high);
                 RocksIterator rows = db.newIterator(bounds)) {
             byte[] key = null;
@@ -79,7 +88,12 @@ final class RocksRangeScanner {
                 if (tombstones >= MIN_PER_RANGE) {
                     byte[] below = descending ? key : previous;
                     byte[] above = descending ? previous : key;
-                    empty.add(new Range(below == null ? from : RowKeys.after(below), above == null ? end : above));
+                    Range range =
+                            new Range(below == null ? lowKey : RowKeys.after(below), above == null ? highKey : above);
+                    empty.add(range);
+                    if (previous == null) {
+                        knownEmpty.add(range.from, range.end, descending);
+                    }
                     skipped += tombstones;
                 }
             } while (key != null && visitor.test(key, rows.value()));

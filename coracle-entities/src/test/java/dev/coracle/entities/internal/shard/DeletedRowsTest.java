@@ -11,6 +11,7 @@ import dev.coracle.entities.internal.rows.InMemoryRowStore;
 import dev.coracle.entities.internal.rows.RowStore;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -132,6 +133,22 @@ class DeletedRowsTest {
 
             assertThat(settledCost(direction < 0, List.of((head + 100_000) * direction), checkpoints))
                     .isLessThan(FEW_COMPARISONS);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, -1})
+    void readingTheHeadOfAQueueWritesNoFiles(int direction) throws Exception {
+        for (long head = 0; head < 5_000; head++) {
+            rows.write(writes(LongStream.of(head * direction), true));
+            assertThat(read(rows, Long.MIN_VALUE, Long.MAX_VALUE, direction < 0, 1))
+                    .containsExactly(head * direction);
+            rows.write(writes(LongStream.of(head * direction), false));
+            assertThat(read(rows, Long.MIN_VALUE, Long.MAX_VALUE, direction < 0, 1))
+                    .isEmpty();
+        }
+        try (var files = Files.list(directory)) {
+            assertThat(files).noneMatch(file -> file.toString().endsWith(".sst"));
         }
     }
 
