@@ -110,6 +110,10 @@ final class EntityCallRunner {
             if (!OutboxCapacityChecker.exists(changes.outgoing(), false, turn)) {
                 return null;
             }
+            if (!changes.fitsBatch()) {
+                deferral = "the command's changes are too large to share a log entry with other commands";
+                return null;
+            }
             changes.commit();
         }
         if (row != null && (answer.problem() == null || answer.problem().isRefusal())) {

@@ -184,7 +184,7 @@ record TimerAndMessageRunner(
         if (problem == null && !MessageFanOutLimit.maybeExtend(job, changes.outgoing(), batch)) {
             jobs.park(job, MessageFanOutLimit.TOO_MANY);
         } else if (problem == null) {
-            if (!OutboxCapacityChecker.exists(changes.outgoing(), job.letter() != null, turn)) {
+            if (!changes.fitsBatch() || !OutboxCapacityChecker.exists(changes.outgoing(), job.letter() != null, turn)) {
                 return Outcome.NO_CAPACITY;
             }
             // Remove the timer before committing its changes, which may schedule a new timer with the same name.

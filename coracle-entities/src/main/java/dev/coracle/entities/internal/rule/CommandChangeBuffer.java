@@ -25,11 +25,13 @@ public final class CommandChangeBuffer {
     private static final int STEP_OVERHEAD_BYTES = 160;
 
     /**
-     * The number of bytes by which a command may exceed its size limit because of the schema IDs that precede its
-     * stored values. Older releases stored no such IDs, and a command that fit then must still fit. The maximum size of
-     * a log entry allows for these bytes.
+     * The number of bytes by which a command may exceed its size limit because of the schemas that precede its
+     * values and messages. A command that uses all of them fits only into a batch that is nearly empty.
      */
-    private static final int MAX_FREE_TAG_BYTES = 384 << 10;
+    private static final int MAX_FREE_TAG_BYTES = 832 << 10;
+
+    /** The most that a batch may hold after a command. The rest of a log entry is reserved for internal rows. */
+    private static final int MAX_BATCH_BYTES = Batch.MAX_BYTES - (128 << 10);
 
     public final HandlerExecutionScope scope;
     final UncommittedRowOverlay rows;
@@ -109,8 +111,17 @@ public final class CommandChangeBuffer {
                     RequestFailureReason.Kind.TOO_LARGE,
                     "the command's rows, effects and kept result: " + all + " bytes, must not exceed "
                             + Batch.MAX_COMMAND_BYTES
+                            + (tagBytes > MAX_FREE_TAG_BYTES
+                                    ? ". Each message carries the schema of its command, and these schemas count as "
+                                            + (tagBytes - MAX_FREE_TAG_BYTES) + " of those bytes"
+                                    : "")
                             + ". Nothing is changed; keep what grows in a table, and divide the work among several commands");
         }
+    }
+
+    /** Returns false if the changes are so large that the command must run again in a later batch. */
+    public boolean fitsBatch() {
+        return batch.bytes() + rows.bytes() + outgoing.bytes() + otherBytes <= MAX_BATCH_BYTES;
     }
 
     public OutgoingEventsAndMessages outgoing() {
