@@ -83,14 +83,27 @@ public interface EntityAdmin {
     CompletableFuture<Page<String, ParkedWork>> parked(String after, int limit);
 
     /**
+     * Lists the tasks that are still being retried, because an attempt has failed or because they are suspected of
+     * crashing hosts. {@link #parked} does not list these tasks. Pass an ID to {@link #repeat} to end a task's backoff, or
+     * to {@link #discard} to delete the task without running its fallback.
+     *
+     * @param after the {@link ParkedWork#id} after which the page starts, or an empty string for the first page
+     * @param limit the maximum number of entries
+     * @return a future that completes with one page of tasks from all shards, keyed by ID
+     */
+    default CompletableFuture<Page<String, ParkedWork>> failingTasks(String after, int limit) {
+        throw new UnsupportedOperationException("failingTasks");
+    }
+
+    /**
      * Immediately retries a timer or message that was parked because it failed or was paused. The retry runs even if
      * the command class is paused. This method does not wait for the outcome of the retry.
      *
      * <p>Coracle may have paused the command class automatically because of this timer or message. That pause is lifted
      * if the retried command runs to its end.
      *
-     * @param id the {@link ParkedWork#id} of the timer or message
-     * @return a future that completes with true if a parked timer or message had this ID
+     * @param id the {@link ParkedWork#id} from {@link #parked} or {@link #failingTasks}
+     * @return a future that completes with true if parked work or a failing task had this ID
      */
     CompletableFuture<Boolean> repeat(String id);
 
@@ -98,8 +111,8 @@ public interface EntityAdmin {
      * Permanently discards a failed or paused (parked) timer or message. If a discarded message has a compensating
      * command, that command runs on the sender.
      *
-     * @param id the {@link ParkedWork#id} of the timer or message
-     * @return a future that completes with true if a parked timer or message had this ID
+     * @param id the {@link ParkedWork#id} from {@link #parked} or {@link #failingTasks}
+     * @return a future that completes with true if parked work or a failing task had this ID
      */
     CompletableFuture<Boolean> discard(String id);
 

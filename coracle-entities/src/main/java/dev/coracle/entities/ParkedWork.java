@@ -23,9 +23,9 @@ import java.util.Optional;
  * @param since the time at which the timer or message was parked
  * @param nextAttempt the time of the next retry, or {@link #WHEN_RESUMED}
  * @param waiting the number of later messages that are blocked behind this one
- * @param taskType the name of the task's type if this is a {@link Task} that was given up, and otherwise empty. Such a
- *     task has the kind {@link Kind#TIMER}, its name as {@code source}, and its input as {@code command}. The task is
- *     retried only by {@link EntityAdmin#repeat}
+ * @param taskType the name of the task's type if this is a {@link Task}, and otherwise empty. Such a
+ *     task has the kind {@link Kind#TIMER}, its name as {@code source}, and its input as {@code command}. A task that
+ *     was given up is retried only by {@link EntityAdmin#repeat}, unlike those in {@link EntityAdmin#failingTasks}
  */
 public record ParkedWork(
         String id,

@@ -169,9 +169,18 @@ public final class EntitiesCommand {
         @Option(names = "--limit", paramLabel = "N", description = "The maximum number of items (default: 100).")
         private int limit = 100;
 
+        @Option(
+                names = "--failing-tasks",
+                description = "Lists the tasks that are still being retried, instead of parked work.")
+        private boolean failingTasks;
+
         @Override
         void print(EntityAdmin admin, EntityPrinter printer) throws IOException {
-            printer.print(admin.parked(after, limit).join());
+            if (failingTasks) {
+                printer.print(admin.failingTasks(after, limit).join(), "No failing tasks were found.");
+            } else {
+                printer.print(admin.parked(after, limit).join(), "No parked work was found.");
+            }
         }
     }
 
@@ -191,7 +200,8 @@ public final class EntitiesCommand {
 
     @Command(
             name = "repeat",
-            description = "Retries parked work now, even if its class is paused.",
+            description =
+                    "Retries parked work now, even if its class is paused, or ends the backoff of a failing task.",
             preprocessor = OptionsFromEnvironment.class)
     static final class Repeat extends Change {
         @Override
@@ -204,7 +214,7 @@ public final class EntitiesCommand {
     @Command(
             name = "discard",
             description =
-                    "Permanently discards parked work. The sender of a message runs its compensating command, if it has one.",
+                    "Permanently discards parked work or a failing task. The sender of a message runs its compensating command, if it has one.",
             preprocessor = OptionsFromEnvironment.class)
     static final class Discard extends Change {
         @Override

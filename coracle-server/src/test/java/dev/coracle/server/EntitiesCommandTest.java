@@ -9,16 +9,20 @@ import dev.coracle.GroupRestore;
 import dev.coracle.GroupType;
 import dev.coracle.HostClient;
 import dev.coracle.RaftHost;
+import dev.coracle.RaftHostBuilder;
 import dev.coracle.ValueStateMachine;
 import dev.coracle.commands.ClusterCommand;
 import dev.coracle.effects.Once;
 import dev.coracle.entities.Command;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.Entity;
+import dev.coracle.entities.EntityHost;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.Table;
+import dev.coracle.entities.Task;
 import dev.coracle.metrics.MemberObserver;
 import dev.coracle.metrics.RaftMetrics;
+import dev.coracle.testsupport.Await;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -44,11 +48,14 @@ import picocli.CommandLine;
 @Timeout(120)
 class EntitiesCommandTest {
     private static final String HOSTILE = "a\u001b[2J\nforged\u009b";
+    private static final Task<Note, String> MAIL = Task.of("mail", String.class);
     private static final EntityType<Note> TYPE =
             EntityType.of("notes", Note.class, Request.class).replicas(1);
     private static final EntityType<Note> PRICED = EntityType.of("priced", Note.class, Request.class)
             .tables(Table.of("prices", Long.class, BigDecimal.class))
             .replicas(1);
+    private static final EntityType<Note> MAILS =
+            EntityType.of("mails", Note.class, Request.class).task(MAIL).replicas(1);
     private static final Semaphore FINISHED = new Semaphore(0);
 
     private static RaftHost host;
@@ -67,6 +74,15 @@ class EntitiesCommandTest {
             note.send(TYPE, note.key(), new Fail());
             note.send(TYPE, note.key(), new Finish());
             note.send(TYPE, "other", new Finish());
+            return null;
+        }
+    }
+
+    record Mail() implements Request {
+        @Override
+        public Void run(Entity<Note> note) {
+            note.set(new Note(""));
+            note.start("welcome", MAIL, HOSTILE);
             return null;
         }
     }
@@ -94,7 +110,11 @@ class EntitiesCommandTest {
                         0L, Codec.int64(), (state, command) -> new ValueStateMachine.Next<>(state, command)),
                 Codec.int64(),
                 Codec.int64());
-        host = TYPE.addTo(PRICED.addTo(RaftHost.builder(), 2), 1)
+        RaftHostBuilder builder = RaftHost.builder();
+        EntityHost.of(builder).handler(MAIL, (text, attempt) -> {
+            throw new IOException(text);
+        });
+        host = TYPE.addTo(MAILS.addTo(PRICED.addTo(builder, 2), 1), 1)
                 .shards("other-name", plain, 1)
                 .shards("plain", plain, 1)
                 .raftAddress("127.0.0.1:0")
@@ -242,5 +262,17 @@ class EntitiesCommandTest {
                         "copy: dropped timers: 3",
                         "copy: dropped parked timers and messages: 2",
                         "copy: dropped received messages that had not run: 1");
+    }
+
+    @Test
+    void failingTasksAreListedOnlyWithTheirOption() throws Exception {
+        Entities.of(host, MAILS).of("ann").call(new Mail(), Once.key("k")).join();
+        Await.untilAsserted(() -> assertThat(run(0, "parked mails --failing-tasks"))
+                .contains("@ann: task welcome", "IOException", "the next at"));
+        assertThat(run(0, "parked mails")).startsWith("No parked work");
+        String id = json("parked mails --failing-tasks").at("/parked/0/id").asText();
+        run(0, "repeat mails " + id);
+        run(0, "discard mails " + id);
+        assertThat(run(0, "parked mails --failing-tasks")).startsWith("No failing tasks");
     }
 }

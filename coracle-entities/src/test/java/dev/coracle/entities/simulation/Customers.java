@@ -6,9 +6,11 @@ import dev.coracle.entities.Entities;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.EntityRef;
 import dev.coracle.entities.EntityType;
+import dev.coracle.entities.ParkedWork;
 import dev.coracle.entities.Refusal;
 import dev.coracle.entities.internal.format.StoredTask;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -84,7 +86,12 @@ final class Customers {
                         random.nextInt(3) == 0
                                 ? pause(admin, PAUSABLE.get(random.nextInt(PAUSABLE.size())), account)
                                 : inspect(admin, account.key());
-                    case 5 -> tend(admin, random.nextInt(1, 4), random.nextInt(4) == 0, true);
+                    case 5 -> {
+                        int limit = random.nextInt(1, 4);
+                        boolean discards = random.nextInt(4) == 0;
+                        yield CompletableFuture.allOf(
+                                tend(admin, limit, discards, true), tendFailingTasks(admin, limit, discards));
+                    }
                     case 6, 7 -> earlier.isEmpty() ? find(account) : repeat(accounts, earlier, random);
                     default ->
                         call(
@@ -339,6 +346,30 @@ final class Customers {
                             audit.saw((unwanted.isPresent() ? "discard " : "repeat ")
                                     + (work.taskType().isPresent() ? "TASK" : work.kind()));
                             return unwanted.isPresent() ? admin.discard(work.id()) : admin.repeat(work.id());
+                        })
+                        .toArray(CompletableFuture<?>[]::new)));
+    }
+
+    /** Discards failing tasks, or ends their backoff. */
+    CompletableFuture<?> tendFailingTasks(EntityAdmin admin, int limit, boolean discards) {
+        return admin.failingTasks("", limit)
+                .thenCompose(page -> CompletableFuture.allOf(page.values().stream()
+                        .map(work -> {
+                            audit.require(
+                                    (work.attempts() > 0 || work.endedLeaders() >= 3)
+                                            && !work.nextAttempt().equals(ParkedWork.WHEN_RESUMED)
+                                            && Collections.frequency(page.keys(), work.id()) == 1,
+                                    Promise.TASK_LISTING,
+                                    "%s is listed as failing",
+                                    work);
+                            long task = Long.parseLong(work.command());
+                            audit.saw((discards ? "discard" : "repeat") + " a failing task");
+                            if (discards) {
+                                audit.onRefusedOrDiscarded(Step.resultOf(task));
+                                return admin.discard(work.id());
+                            }
+                            audit.tasks.onOperatorRetry(task);
+                            return admin.repeat(work.id());
                         })
                         .toArray(CompletableFuture<?>[]::new)));
     }

@@ -212,6 +212,12 @@ public final class EntityBank implements ApplicationUnderTest {
     /** Makes no call unless work is parked or paused, since that would wake a leader that has missed its turn. */
     @Override
     public CompletableFuture<List<String>> settle(HostClient hosts, String group, EffectsStatus status) {
+        if (status.parked() == 0 && !audit.hasPause(group) && audit.tasks.hasSuspension && status.retryingTasks() > 0) {
+            return customers
+                    .tendFailingTasks(
+                            EntityAdmin.ofCopy(hosts, Account.typeOf(group).name(), group), 100, false)
+                    .thenApply(done -> List.of(group + " has failing tasks"));
+        }
         if (status.parked() == 0 && !audit.hasPause(group)) {
             Stream<String> tasks = status.tasks() > 0 ? Stream.of(group + " has tasks") : Stream.empty();
             return CompletableFuture.completedFuture(

@@ -221,6 +221,18 @@ public class EntityBugsTest {
                     "work/ExpiredRowSweeper",
                     "tasks.remove(item.row());",
                     ""),
+            bug(
+                    "a task runs before its start is committed",
+                    Promise.TASK_CRASHES,
+                    "leader/ShardTaskRunner",
+                    "attempt.recordsStart = true;",
+                    "attempt.recordsStart = true; attempt.start();"),
+            bug(
+                    "new tasks are listed as failing",
+                    Promise.TASK_LISTING,
+                    "work/EntityTaskStore",
+                    "StoredTask.Queue.RETRIES",
+                    "StoredTask.Queue.FIRST_ATTEMPTS"),
             bug("a copy runs inherited work", Promise.RESTORES, "leader/ShardBatchBuilder", "!turn.isHeld()", "true"));
 
     /** The promises that only seeds with a certain operation can break. */

@@ -36,6 +36,10 @@ enum Promise {
     TASK_ISOLATION,
     /** A planned handover starts no task, and waits for those that are running. */
     TASK_HANDOVER,
+    /** Only starts of inherited tasks are counted, each before its handler runs. A fourth start follows a suspension. */
+    TASK_CRASHES,
+    /** The list of failing tasks has only tasks that await a retry, in pages without duplicates. */
+    TASK_LISTING,
     /** No paused timer or message counts unless an operator retries it, no paused task starts, and a resume lets them run. */
     PAUSES,
     /** A deletion says what it drops. Messages to the deleted shards come back once, and none reaches their successors too. */

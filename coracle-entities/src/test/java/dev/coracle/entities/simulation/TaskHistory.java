@@ -2,17 +2,23 @@ package dev.coracle.entities.simulation;
 
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** Checks the attempts at each task against earlier attempts, across all hosts, restores and copies. Thread-safe. */
 final class TaskHistory {
     private final Audit audit;
     private final Map<Long, String> keysByTask = new HashMap<>();
     private final Map<String, Long> tasksByKey = new HashMap<>();
+    private final Set<Long> retriedByOperator = new HashSet<>();
 
     /** The earliest start of an attempt, by the task's ID and the number of earlier failures. */
     private final Map<List<Long>, Instant> firstStarts = new HashMap<>();
+
+    /** Whether any task was suspended. A run does not wait five minutes for it, but retries it as an operator. */
+    volatile boolean hasSuspension;
 
     TaskHistory(Audit audit) {
         this.audit = audit;
@@ -29,7 +35,9 @@ final class TaskHistory {
             audit.saw("a task's retry");
             Instant previous = firstStarts.get(List.of(task, failures - 1));
             audit.require(
-                    previous != null && !now.isBefore(previous.plusSeconds(1L << (failures - 1))),
+                    previous != null
+                            && (retriedByOperator.contains(task)
+                                    || !now.isBefore(previous.plusSeconds(1L << (failures - 1)))),
                     Promise.TASK_RETRIES,
                     "task %d was attempted at %s, and is retried at %s",
                     task,
@@ -44,6 +52,10 @@ final class TaskHistory {
         long firstTask = tasksByKey.computeIfAbsent(key, absent -> task);
         audit.require(firstKey.equals(key), Promise.TASK_KEYS, "task %d has the keys %s and %s", task, firstKey, key);
         audit.require(firstTask == task, Promise.TASK_KEYS, "tasks %d and %d have the key %s", firstTask, task, key);
+    }
+
+    synchronized void onOperatorRetry(long task) {
+        retriedByOperator.add(task);
     }
 
     synchronized void onFallback(long task) {

@@ -58,6 +58,9 @@ final class TaskWitness implements Environment {
 
     private Hold hold;
 
+    /** The highest ID that an earlier leader has assigned, or null before the first turn of a term. */
+    private Long inheritedId;
+
     /** When the first handover of this term began, or null. */
     private Long handoverNanos;
 
@@ -79,6 +82,7 @@ final class TaskWitness implements Environment {
             term = newTerm;
             hold = null;
             handoverNanos = null;
+            inheritedId = null;
             open.clear();
             attempted.clear();
             waiting = Set.of();
@@ -116,6 +120,7 @@ final class TaskWitness implements Environment {
         life = currentLife;
         past = applied;
         provider.leaders.add(this);
+        inheritedId = inheritedId == null ? shard.state().head().progress().lastId() : inheritedId;
         open.removeIf(attempt -> turnNanos - attempt.submitNanos >= TIMEOUT_NANOS);
         if (life != null) {
             Account.KEYS.forEach(entity -> past.of(entity)
@@ -148,13 +153,16 @@ final class TaskWitness implements Environment {
             }
             audit.require(!life.isHeldCopy, Promise.RESTORES, "%s attempts task %d before its release", life, id);
         }
-        audit.require(!isPaused(task), Promise.PAUSES, "%s attempts the paused task %d", life, id);
+        // An attempt begins when its start is proposed, which may be just before a pause or a handover.
         audit.require(
-                hold == null || nanoTime() - hold.earliestEndNanos >= 0,
+                submitted.isRecorded() || !isPaused(task), Promise.PAUSES, "%s attempts the paused task %d", life, id);
+        audit.require(
+                submitted.isRecorded() || hold == null || nanoTime() - hold.earliestEndNanos >= 0,
                 Promise.TASK_HANDOVER,
                 "%s starts task %d during a handover",
                 life,
                 id);
+        checkStartCount(submitted);
         audit.tasks.onStart(id, task.type(), task.failures(), turn.now());
 
         Attempt attempt = new Attempt(task, turnNanos, nanoTime());
@@ -178,6 +186,29 @@ final class TaskWitness implements Environment {
                     id,
                     isInterrupted ? "interrupted early" : "not interrupted");
         });
+    }
+
+    private void checkStartCount(SubmittedAttempt submitted) {
+        StoredTask task = submitted.task();
+        RowSource rows = ShardAccess.rowsOf(shard);
+        long incarnation = rows.get(RowKeys.state(submitted.entity()), RowValueFormats.STATE)
+                .incarnation();
+        int committed = rows.get(
+                        RowKeys.with(RowKeys.tasks(submitted.entity(), incarnation), submitted.name()),
+                        StoredTask.CODEC)
+                .unfinishedStarts();
+        if (submitted.isRecorded()) {
+            audit.saw("a recorded start");
+        }
+        audit.require(
+                committed == task.unfinishedStarts() + (submitted.isRecorded() ? 1 : 0)
+                        && committed <= Math.max(3, task.suspendedAt() + 1)
+                        && (committed == 0 || task.id() <= inheritedId),
+                Promise.TASK_CRASHES,
+                "%s starts %s with %d committed starts",
+                life,
+                task,
+                committed);
     }
 
     private boolean isPaused(StoredTask task) {
@@ -204,6 +235,9 @@ final class TaskWitness implements Environment {
                                     || (!leader.equals(this) && leader.waiting.contains(queue)));
             audit.require(
                     hasRival
+                            || provider.leaders.stream()
+                                    .anyMatch(leader ->
+                                            SubmittedAttempt.isPending(ShardAccess.tasksOf(leader.shard), queue.type))
                             || turn.isOver()
                             || openOnHost(queue.type).count() >= Account.TASK_SLOTS
                             || (queue.isRetry && openOnHost(queue.type).anyMatch(other -> other.task.isRetry())),
@@ -223,11 +257,15 @@ final class TaskWitness implements Environment {
         for (byte[] row : queued) {
             StoredTask task = rows.get(row, StoredTask.CODEC);
             RowValueFormats.State owner = rows.get(RowKeys.state(RowKeys.entityOf(row)), RowValueFormats.STATE);
+            if (task.suspendedAt() > 0) {
+                audit.tasks.hasSuspension = true;
+            }
             if (owner == null || owner.incarnation() != RowKeys.numberOf(row)) {
                 audit.require(!isIdle, Promise.NO_LEFTOVERS, "%s keeps a task of a deleted entity", life);
             } else if (task.dueMillis() <= turn.now().toEpochMilli()
                     && !attempted.contains(List.of(task.id(), task.dueMillis()))
                     && !turn.isHeld()
+                    && task.suspendedAt() == 0
                     && (hold == null || turnNanos - hold.latestEndNanos >= 0)
                     && !isPaused(task)) {
                 found.add(Queue.of(task));

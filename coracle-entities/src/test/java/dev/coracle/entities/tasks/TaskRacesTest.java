@@ -12,20 +12,24 @@ import dev.coracle.entities.ParkedWork;
 import dev.coracle.entities.internal.client.EntityAdminClient;
 import dev.coracle.entities.internal.client.EntityClient;
 import dev.coracle.entities.internal.client.EntityShardRouter;
+import dev.coracle.entities.internal.format.ParkedJobId;
+import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
+import dev.coracle.entities.internal.format.StoredTask;
+import dev.coracle.entities.internal.leader.SubmittedAttempt;
 import dev.coracle.entities.internal.local.TestShardBatchContext;
 import dev.coracle.entities.internal.local.TestShardBatchContext.LocalCall;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import dev.coracle.entities.internal.shard.InMemoryShard;
-import dev.coracle.entities.internal.shard.ShardAccess;
 import dev.coracle.entities.tasks.Booking.Pay;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
@@ -34,10 +38,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Drives one shard step by step through orders of events that the simulation rarely produces. Every attempt fails. */
+/** Drives one shard step by step through orders of events that the simulation rarely produces. By default, attempts fail. */
 class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Environment {
     private static final EntityType<Booking> TYPE =
             Booking.with(CHARGE.giveUpAfter(1).concurrency(600));
@@ -53,6 +58,10 @@ class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Env
     private Executor executor = attempts::add;
     private Instant now = Instant.ofEpochSecond(1_000_000);
     private boolean isWoken;
+    private long term = 1;
+    private int level = 10;
+    private boolean isHandingOver;
+    private long nanos;
 
     /** Runs between the proposal of a call's batch and its commit. */
     private Runnable beforeCommit = () -> {};
@@ -135,6 +144,132 @@ class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Env
         assertThat(attempts).hasSize(1);
     }
 
+    @Test
+    void aTaskThatKeepsCrashingLeadersIsSuspendedAndAHarmlessOneFinishes() {
+        services.add(CHARGE, (cents, attempt) -> new Booking.Note("attempt " + attempt.number()));
+        bookings.of("ann").call(new Pay(1)).join();
+        bookings.of("bob").call(new Pay(2)).join();
+        for (int crash = 0; crash < 3; crash++) {
+            assertThat(changeLeader()).containsExactly("ann", "bob");
+        }
+        assertThat(changeLeader()).isEmpty();
+        now = now.plusSeconds(299);
+        assertThat(changeLeader()).isEmpty();
+        assertThat(shard.warnings()).singleElement().asString().contains("charge", "payment", "ann", "bob");
+        assertThat(parked()).isEmpty();
+
+        now = now.plusSeconds(1);
+        assertThat(started()).containsExactly("ann");
+        assertThat(changeLeader()).containsExactly("bob");
+        attempts.remove(0).run();
+        settle();
+        assertThat(admin.inspect("bob").join().state().orElseThrow()).contains("attempt 1");
+        assertThat(shard.warnings()).singleElement().asString().doesNotContain("bob");
+
+        ParkedWork suspect = admin.failingTasks("", 10).join().values().get(0);
+        assertThat(List.of(suspect.key(), suspect.attempts(), suspect.endedLeaders()))
+                .containsExactly("ann", 0, 4);
+        assertThat(admin.repeat(suspect.id()).join()).isTrue();
+        assertThat(started()).containsExactly("ann");
+        assertThat(admin.discard(suspect.id()).join()).isTrue();
+        assertThat(shard.warnings()).isEmpty();
+    }
+
+    @Test
+    void plannedHandoversNeverSuspendATask() {
+        bookings.of("ann").call(new Pay(1)).join();
+        for (int handover = 0; handover < 6; handover++) {
+            isHandingOver = true;
+            settle();
+            isHandingOver = false;
+            assertThat(changeLeader()).containsExactly("ann");
+        }
+    }
+
+    @Test
+    void noStartIsRecordedAtLevel9() {
+        level = 9;
+        bookings.of("ann").call(new Pay(1)).join();
+        attempts.clear();
+        shard.onLeadership(++term);
+        assertThat(decide()).isEmpty();
+        assertThat(attempts).hasSize(1);
+    }
+
+    @Test
+    void anInheritedTaskStartsOnlyAfterItsStartIsCommitted() {
+        bookings.of("ann").call(new Pay(1)).join();
+        attempts.clear();
+        shard.onLeadership(++term);
+        assertThat(decide()).isPresent();
+        assertThat(decide()).isPresent();
+        assertThat(attempts).isEmpty();
+        assertThat(started()).containsExactly("ann");
+    }
+
+    @Test
+    void aHandoverAwaitsTheCommittedOutcomeAndTasksResumeIfItFailsOrIsAbandoned() {
+        bookings.of("ann").call(new Pay(1)).join();
+        assertThat(shard.finishTasks(100)).isFalse();
+        bookings.of("bob").call(new Pay(2)).join();
+        attempts.remove(0).run();
+        assertThat(decide()).isPresent();
+        assertThat(shard.finishTasks(100)).isFalse();
+        assertThat(started()).isEmpty();
+        assertThat(shard.finishTasks(100)).isTrue();
+        shard.resumeTasks();
+        assertThat(started()).containsExactly("bob");
+
+        assertThat(shard.finishTasks(100)).isFalse();
+        bookings.of("eve").call(new Pay(3)).join();
+        nanos = 100;
+        assertThat(started()).containsExactly("bob", "eve");
+    }
+
+    @Test
+    void aRetryThatAWrongClockScheduledIsDueOnceTheClockIsCorrected() {
+        executor = attempt -> {
+            throw new RejectedExecutionException();
+        };
+        now = now.plus(Duration.ofDays(24));
+        bookings.of("ann").call(new Pay(1)).join();
+        executor = attempts::add;
+        assertThat(started()).isEmpty();
+        now = now.minus(Duration.ofDays(24));
+        assertThat(started()).containsExactly("ann");
+    }
+
+    /** Released bytes must stay readable. */
+    @Test
+    void theFormatsOfLevel10AreFixed() {
+        StoredTask task = new StoredTask("t", new byte[] {1}, "k", 2, 3, 4, 5, "r", 7, 6);
+        assertThat(Stream.of(
+                                StoredTask.CODEC.encode(task),
+                                RowKeys.taskQueue("t", task.queue()),
+                                ShardRequest.CODEC.encode(
+                                        new ShardRequest.ListFailingTasks(new ParkedJobId("a", 1), 5, 7)))
+                        .map(HexFormat.of()::formatHex))
+                .containsExactly(
+                        "0b02740201026b0406080a02720e0c",
+                        "51740073",
+                        "114c6973744661696c696e675461736b7304030261020a0e");
+    }
+
+    /** Starts a new term without the outcomes of the running attempts, and returns the entities whose tasks start. */
+    private List<String> changeLeader() {
+        shard.onLeadership(++term);
+        attempts.forEach(Runnable::run);
+        attempts.clear();
+        return started();
+    }
+
+    private List<String> started() {
+        settle();
+        return attempts.stream()
+                .map(attempt -> SubmittedAttempt.of(attempt).entity())
+                .toList();
+    }
+
     private List<ParkedWork> parked() {
         settle();
         return admin.parked("", 10).join().values();
@@ -142,7 +277,22 @@ class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Env
 
     private Optional<ShardRequest> decide() {
         now = now.plusMillis(1);
-        return shard.decide(ShardAccess.turn(calls, now, 9));
+        return shard.decide(new TestShardBatchContext(calls, now, 0) {
+            @Override
+            public long term() {
+                return term;
+            }
+
+            @Override
+            public int requiredLevel() {
+                return level;
+            }
+
+            @Override
+            public boolean isHeld() {
+                return isHandingOver;
+            }
+        });
     }
 
     private void settle() {
@@ -170,7 +320,7 @@ class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Env
 
     @Override
     public long nanoTime() {
-        return 0;
+        return nanos;
     }
 
     @Override

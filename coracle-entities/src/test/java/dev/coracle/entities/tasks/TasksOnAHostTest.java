@@ -146,6 +146,27 @@ class TasksOnAHostTest {
     }
 
     @Test
+    void plannedRestartsOfTheOnlyHostNeverSuspendATask() throws Exception {
+        AtomicInteger starts = new AtomicInteger();
+        for (int run = 1; run <= 5; run++) {
+            start(
+                    CHARGE,
+                    1,
+                    registry -> registry.handler(CHARGE, (cents, attempt) -> {
+                        starts.incrementAndGet();
+                        never.get();
+                        return null;
+                    }));
+            if (run == 1) {
+                pay("k", 1, 1);
+            }
+            int expected = run;
+            Await.until(() -> starts.get() >= expected);
+            host.close();
+        }
+    }
+
+    @Test
     void onlyTheWorkThatAsksForAnUnfinishedServiceWaits() throws Exception {
         AtomicBoolean isReady = new AtomicBoolean();
         start(

@@ -4,7 +4,13 @@ import static dev.coracle.entities.tasks.Booking.CHARGE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxyUtil;
+import ch.qos.logback.core.read.ListAppender;
 import dev.coracle.RaftException;
+import dev.coracle.entities.Entities;
+import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.ParkedWork;
 import dev.coracle.entities.Task;
@@ -22,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /** Runs tasks and services in {@link TestEntities}. */
 class TasksTest {
@@ -169,6 +176,58 @@ class TasksTest {
         assertThat(notes()).containsExactly(attempts.get(0).idempotencyKey());
         assertThat(attempts).hasSize(7);
         assertThat(parked()).isEmpty();
+    }
+
+    @Test
+    void anOperatorListsRetriesAndDiscardsFailingTasks() {
+        failAlways();
+        List.of("eve", "bob", "ann").forEach(key -> test.call(type, key, new Pay(5)));
+        EntityAdmin admin = test.admin(type);
+        var first = admin.failingTasks("", 2).join();
+        assertThat(first.values()).extracting(ParkedWork::key).containsExactly("ann", "bob");
+        assertThat(first.values().get(0).reason()).contains("unavailable");
+        test.advance(Duration.ofSeconds(1));
+        assertThat(admin.failingTasks(first.next().orElseThrow(), 2).join().values())
+                .extracting(ParkedWork::key)
+                .containsExactly("eve");
+        assertThat(parked()).isEmpty();
+
+        handle((cents, attempt) -> new Note("attempt " + attempt.number()));
+        assertThat(admin.repeat(first.keys().get(0)).join()).isTrue();
+        assertThat(notes()).containsExactly("attempt 3");
+        assertThat(admin.discard(first.keys().get(1)).join()).isTrue();
+        assertThat(admin.discard(first.keys().get(1)).join()).isFalse();
+        test.advance(Duration.ofHours(1));
+        assertThat(test.find(type, "bob").orElseThrow().notes()).isEmpty();
+        assertThat(admin.failingTasks("", 2).join().values()).isEmpty();
+    }
+
+    @Test
+    void aTaskWhoseCommandIsTooLargeIsGivenUp() {
+        handle((cents, attempt) -> new Note("x".repeat(1 << 20)));
+        test.call(type, "ann", new Pay(5));
+        test.advance(Duration.ofHours(1));
+        assertThat(attempts).hasSize(1);
+        assertThat(parked().get(0).reason()).contains("the handler has finished", "must not exceed");
+    }
+
+    @Test
+    void theCauseOfAFailureIsLogged() {
+        Logger logger = (Logger) LoggerFactory.getLogger(Entities.class);
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.addAppender(log);
+        try {
+            handle((cents, attempt) -> {
+                throw new IllegalStateException("failed", new IOException("expired"));
+            });
+            test.call(type, "ann", new Pay(5));
+        } finally {
+            logger.detachAppender(log);
+        }
+        assertThat(log.list)
+                .map(event -> ThrowableProxyUtil.asString(event.getThrowableProxy()))
+                .anyMatch(trace -> trace.contains("IOException: expired") && trace.contains("TasksTest"));
     }
 
     @Test

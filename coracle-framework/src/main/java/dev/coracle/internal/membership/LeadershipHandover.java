@@ -6,6 +6,7 @@ import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.request.PausableLeaderBackgroundWork;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.node.Failure;
@@ -71,8 +72,11 @@ public final class LeadershipHandover {
         LeaderTaskContext local = context.get();
         ConfState configuration = replica.membership().configuration();
         boolean alone = configuration.voters().size() <= 1 && !configuration.isJoint();
-        if (local == null || node.hasStopped() || alone || local.node().view().leader() != node.id()) {
+        if (local == null || node.hasStopped() || local.node().view().leader() != node.id()) {
             return CompletableFuture.completedFuture(VoidResult.DONE);
+        }
+        if (alone) {
+            return withdrawTaskStarts(local);
         }
         CompletableFuture<Failure> finished = new CompletableFuture<>();
         long timeoutNanos = Math.min(timing.electionNanos(), timing.requestNanos());
@@ -88,6 +92,19 @@ public final class LeadershipHandover {
             }
         });
         return finished.thenAccept(this::logHandOver);
+    }
+
+    /** Lets the only voter record that its running tasks end with a planned stop, so that they do not count as crashes. */
+    private CompletableFuture<?> withdrawTaskStarts(LeaderTaskContext local) {
+        PausableLeaderBackgroundWork work = local.ownWork();
+        if (work == null || work.finishTasks()) {
+            return CompletableFuture.completedFuture(VoidResult.DONE);
+        }
+        CompletableFuture<VoidResult> held = new CompletableFuture<>();
+        Runnable onHeld = () -> held.complete(VoidResult.DONE);
+        work.hold(onHeld);
+        local.timer().schedule(onHeld, timing.electionNanos());
+        return held;
     }
 
     private void logHandOver(Failure outcome) {

@@ -67,6 +67,17 @@ public record EntityAdminClient(EntityShardRouter router) implements EntityAdmin
     public CompletableFuture<Page<String, ParkedWork>> parked(String after, int limit) {
         ShardRequest request = new ShardRequest.ListParked(
                 after.isEmpty() ? null : ParkedJobId.parse(after), limit, EntityValueCodec.PARKED.checksum());
+        return listWork(request, limit);
+    }
+
+    @Override
+    public CompletableFuture<Page<String, ParkedWork>> failingTasks(String after, int limit) {
+        ShardRequest request = new ShardRequest.ListFailingTasks(
+                after.isEmpty() ? null : ParkedJobId.parse(after), limit, EntityValueCodec.PARKED.checksum());
+        return listWork(request, limit);
+    }
+
+    private CompletableFuture<Page<String, ParkedWork>> listWork(ShardRequest request, int limit) {
         return MergedShardResultPage.of(
                         router, request, Mode.ADMINISTRATION, null, EntityValueCodec.PARKED::read, limit)
                 .thenApply(merged -> merged.toPage(row -> RowKeys.workIdOf(row).toString()));

@@ -94,9 +94,14 @@ public final class RowKeys {
         return table(entity, incarnation, TASKS);
     }
 
-    /** Returns the key prefix of a task queue. Each task type has one queue for first attempts and one for retries. */
-    public static byte[] taskQueue(String type, boolean isRetry) {
-        return with(all(TASK_QUEUES), type + '\0' + (isRetry ? 'r' : 'f'));
+    /** Returns the key prefix of a task queue. */
+    public static byte[] taskQueue(String type, StoredTask.Queue queue) {
+        return with(all(TASK_QUEUES), type + '\0' + queue.code);
+    }
+
+    /** Returns whether the key is an entry in the given queue of any task type. */
+    public static boolean isInTaskQueue(byte[] key, StoredTask.Queue queue) {
+        return key[0] == TASK_QUEUES && key[key.length - 2 * Long.BYTES - 1] == queue.code;
     }
 
     /** Returns the row key of a task's result timer, which runs the command that the task's handler has returned. */

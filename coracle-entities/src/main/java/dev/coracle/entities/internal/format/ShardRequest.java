@@ -21,6 +21,7 @@ public sealed interface ShardRequest
                 ShardRequest.ListStates,
                 ShardRequest.Inspect,
                 ShardRequest.ListParked,
+                ShardRequest.ListFailingTasks,
                 ShardRequest.Unpark,
                 ShardRequest.Pause,
                 ShardRequest.Resume,
@@ -123,6 +124,13 @@ public sealed interface ShardRequest
     /** A request for a page of parked timers and messages. The response is a {@link ShardRowPage} of {@code ParkedWork}. */
     record ListParked(@Nullable ParkedJobId after, int limit, int shape) implements ShardRequest {
         public ListParked {
+            EntityStringValidator.checkLimit(limit);
+        }
+    }
+
+    /** A request for a page of the tasks that are being retried. The response is like that to {@link ListParked}. */
+    record ListFailingTasks(@Nullable ParkedJobId after, int limit, int shape) implements ShardRequest {
+        public ListFailingTasks {
             EntityStringValidator.checkLimit(limit);
         }
     }

@@ -12,6 +12,8 @@ import java.nio.charset.StandardCharsets;
  * @param dueMillis the time of the next attempt, or {@link #GIVEN_UP} if the task is parked
  * @param failures the number of failed attempts
  * @param reason the reason for the last failure, or the empty string
+ * @param unfinishedStarts the number of recorded starts since the last outcome; 0 below {@link #START_COUNT_LEVEL}
+ * @param suspendedAt the value of {@code unfinishedStarts} when the task was last suspended, or 0
  */
 public record StoredTask(
         String type,
@@ -21,8 +23,18 @@ public record StoredTask(
         long startedMillis,
         long dueMillis,
         int failures,
-        String reason) {
+        String reason,
+        int unfinishedStarts,
+        int suspendedAt) {
     public static final Codec<StoredTask> CODEC = Codec.records(StoredTask.class);
+
+    /** The level from which leaders record starts, to detect a task that crashes them. */
+    public static final int START_COUNT_LEVEL = 10;
+
+    /** How long a suspended task waits, which is also the longest backoff. */
+    public static final long SUSPENSION_MILLIS = 300_000;
+
+    private static final int MAX_UNFINISHED_STARTS = 3;
 
     /** The due time that marks a task as parked, which means that its automatic retries have been given up. */
     public static final long GIVEN_UP = 1L << 62;
@@ -32,6 +44,31 @@ public record StoredTask(
      * has added a prefix.
      */
     private static final int MAX_NAME_BYTES = 200;
+
+    /** The queues of a task type, with their codes in row keys. */
+    public enum Queue {
+        FIRST_ATTEMPTS('f'),
+        RETRIES('r'),
+        SUSPENDED('s');
+
+        final char code;
+
+        Queue(char code) {
+            this.code = code;
+        }
+    }
+
+    public StoredTask(
+            String type,
+            byte[] input,
+            String idempotencyKey,
+            long id,
+            long startedMillis,
+            long dueMillis,
+            int failures,
+            String reason) {
+        this(type, input, idempotencyKey, id, startedMillis, dueMillis, failures, reason, 0, 0);
+    }
 
     public static void checkName(String name) {
         int bytes = name.getBytes(StandardCharsets.UTF_8).length;
@@ -55,7 +92,51 @@ public record StoredTask(
     }
 
     public boolean isRetry() {
-        return failures > 0;
+        return queue() != Queue.FIRST_ATTEMPTS;
+    }
+
+    public Queue queue() {
+        return suspendedAt > 0 ? Queue.SUSPENDED : failures > 0 ? Queue.RETRIES : Queue.FIRST_ATTEMPTS;
+    }
+
+    /** Returns whether the task may be crashing its leaders, and has not waited since its last start. */
+    public boolean needsSuspension() {
+        return unfinishedStarts >= MAX_UNFINISHED_STARTS && unfinishedStarts > suspendedAt;
+    }
+
+    public StoredTask suspended(long nowMillis) {
+        String why = unfinishedStarts + " leaders in a row stopped while it was running, so it may be crashing them";
+        return new StoredTask(
+                type,
+                input,
+                idempotencyKey,
+                id,
+                startedMillis,
+                nowMillis + SUSPENSION_MILLIS,
+                failures,
+                why,
+                unfinishedStarts,
+                unfinishedStarts);
+    }
+
+    public StoredTask withUnfinishedStarts(int starts) {
+        return new StoredTask(
+                type, input, idempotencyKey, id, startedMillis, dueMillis, failures, reason, starts, suspendedAt);
+    }
+
+    /** Ends the task's backoff. A task that is already due may be running, and so stays unchanged. */
+    public StoredTask dueBy(long nowMillis) {
+        return new StoredTask(
+                type,
+                input,
+                idempotencyKey,
+                id,
+                startedMillis,
+                Math.min(dueMillis, nowMillis),
+                failures,
+                reason,
+                unfinishedStarts,
+                suspendedAt);
     }
 
     public StoredTask withAttempts(long nextDueMillis, int failedAttempts, String lastReason) {
@@ -64,7 +145,17 @@ public record StoredTask(
     }
 
     public StoredTask withInput(String newType, byte[] newInput) {
-        return new StoredTask(newType, newInput, idempotencyKey, id, startedMillis, dueMillis, failures, reason);
+        return new StoredTask(
+                newType,
+                newInput,
+                idempotencyKey,
+                id,
+                startedMillis,
+                dueMillis,
+                failures,
+                reason,
+                unfinishedStarts,
+                suspendedAt);
     }
 
     /** Returns a copy of this task that is due now and has no failed attempts. The copy keeps the idempotency key. */

@@ -73,6 +73,9 @@ record EntityAdminHandler(
                     (row, value) -> EntityValueCodec.PARKED.encode(describe(row, value)));
             return EntityValueCodec.PARKED.answer(ShardRowPage.CODEC.encode(found), list.shape());
         }
+        if (request instanceof ShardRequest.ListFailingTasks list) {
+            return listFailing(list);
+        }
         if (request instanceof ShardRequest.Pause pause) {
             return pause(pause.commandClass(), turn.requiredLevel());
         }
@@ -93,6 +96,22 @@ record EntityAdminHandler(
             return listPaused();
         }
         return request instanceof ShardRequest.Unpark unpark ? unpark(unpark) : EntityQueryHandler.misdirected(request);
+    }
+
+    private ShardResponse listFailing(ShardRequest.ListFailingTasks request) {
+        ParkedJobId after = request.after();
+        var found = batch.tasks.listFailing(after == null ? new byte[0] : RowKeys.parked(after), request.limit() + 1);
+        List<ShardRowPage.Item> items = new ArrayList<>();
+        long bytes = 0;
+        while (!found.isEmpty() && items.size() < request.limit() && bytes < ShardRowPage.FULL_BYTES) {
+            var next = found.pollFirstEntry();
+            byte[] value =
+                    EntityValueCodec.PARKED.encode(describeTask(RowKeys.workIdOf(next.getKey()), next.getValue()));
+            items.add(new ShardRowPage.Item(next.getKey(), value));
+            bytes += next.getKey().length + value.length;
+        }
+        return EntityValueCodec.PARKED.answer(
+                ShardRowPage.CODEC.encode(new ShardRowPage(items, !found.isEmpty())), request.shape());
     }
 
     private ShardResponse pause(String requested, int level) {
@@ -139,12 +158,15 @@ record EntityAdminHandler(
     }
 
     private ShardResponse unpark(ShardRequest.Unpark request) {
-        byte[] taskRow = taskRowOf(request.id());
+        byte[] taskRow = batch.parking.get(request.id()) == null
+                ? batch.tasks.findFailing(request.id())
+                : taskRowOf(request.id());
         if (taskRow != null) {
             StoredTask task = Objects.requireNonNull(batch.tasks.get(taskRow));
             batch.tasks.remove(taskRow);
             if (!request.discards()) {
-                batch.tasks.put(taskRow, task.restarted(batch.nowMillis));
+                batch.tasks.put(
+                        taskRow, task.isParked() ? task.restarted(batch.nowMillis) : task.dueBy(batch.nowMillis));
             }
             return new ShardResponse(new byte[] {1}, null, null);
         }
@@ -208,9 +230,9 @@ record EntityAdminHandler(
                 print(input -> schemas.decodeTaskInput(task), task.input(), MAX_COMMAND_CHARS),
                 task.reason(),
                 task.failures(),
-                0,
+                task.suspendedAt(),
                 Instant.ofEpochMilli(task.startedMillis()),
-                ParkedWork.WHEN_RESUMED,
+                task.isParked() ? ParkedWork.WHEN_RESUMED : Instant.ofEpochMilli(task.dueMillis()),
                 0,
                 Optional.of(task.type()));
     }

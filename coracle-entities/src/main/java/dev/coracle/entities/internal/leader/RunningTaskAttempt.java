@@ -5,6 +5,7 @@ import dev.coracle.effects.DecidingStateMachine.Environment;
 import dev.coracle.entities.Command;
 import dev.coracle.entities.TaskAttempt;
 import dev.coracle.entities.TaskHandler;
+import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.StoredTask;
@@ -12,6 +13,7 @@ import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.TaskDefinition;
 import dev.coracle.entities.internal.services.TaskConcurrencyLimit;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,27 +26,40 @@ final class RunningTaskAttempt<S, I> implements Runnable {
      *
      * @param command the encoded command that the handler returned, or null
      * @param failure the reason why the attempt failed, or null if it succeeded
-     * @param mayGiveUp whether this failure may end the task's retries; false if the handler could not be called
+     * @param cause the exception behind the failure, or null
      */
-    record Outcome(byte @Nullable [] command, @Nullable String failure, boolean mayGiveUp) {
+    record Outcome(
+            Kind kind,
+            byte @Nullable [] command,
+            @Nullable String failure,
+            @Nullable Throwable cause) {
+        enum Kind {
+            SUCCEEDED,
+            FAILED,
+            /** The handler could not be called, so this failure never ends the task's retries. */
+            NOT_CALLED,
+            /** The handler's command cannot be stored, so a retry would only repeat the work. */
+            TOO_LARGE,
+            /** The task was not started, because it may be crashing its leaders. */
+            SUSPENDED
+        }
+
         /** A generic failure. It is preallocated so that an attempt can end even if the heap is full. */
         static final Outcome UNEXPLAINED = failed("the handler failed");
 
-        static Outcome notCalled(String reason) {
-            return new Outcome(null, failed(reason).failure, false);
+        static Outcome failed(String reason) {
+            return failed(Kind.FAILED, reason, null);
         }
 
-        static Outcome failed(String reason) {
+        static Outcome failed(Kind kind, String reason, @Nullable Throwable cause) {
             return new Outcome(
-                    null, EntityStringValidator.shortened(reason, EntityStringValidator.MAX_REASON_CHARS), true);
+                    kind, null, EntityStringValidator.shortened(reason, EntityStringValidator.MAX_REASON_CHARS), cause);
         }
     }
 
     final byte[] row;
     final StoredTask task;
     final TaskDefinition<S, I> type;
-    final long deadlineNanos;
-
     private final TaskHandler<S, I> handler;
     private final ShardSchemas schemas;
     private final Environment environment;
@@ -59,6 +74,14 @@ final class RunningTaskAttempt<S, I> implements Runnable {
      * thread.
      */
     boolean wasOffered;
+
+    /** Whether the start must be committed before the handler is called. Used only on the applier thread. */
+    boolean recordsStart;
+
+    volatile boolean hasStarted;
+
+    /** Set by {@link #start}, and used only on the applier thread. */
+    long deadlineNanos;
 
     RunningTaskAttempt(
             byte[] row,
@@ -75,10 +98,29 @@ final class RunningTaskAttempt<S, I> implements Runnable {
         this.schemas = schemas;
         this.environment = environment;
         this.limit = limit;
-        deadlineNanos = environment.nanoTime() + type.timeout().toNanos();
+    }
+
+    /** Ends this attempt before it has taken a slot. */
+    synchronized void suspend() {
+        outcome = new Outcome(Outcome.Kind.SUSPENDED, null, null, null);
+    }
+
+    /**
+     * Returns the number of unfinished starts that the task's row should have. A planned handover takes this start back,
+     * unless the handler itself has caused the handover, by calling {@code System.exit}.
+     */
+    synchronized int unfinishedStarts(boolean isHandingOver) {
+        boolean counts = !isHandingOver
+                || (thread != null
+                        && Stream.of(thread.getStackTrace())
+                                .anyMatch(frame -> frame.getClassName().equals("java.lang.Runtime")
+                                        && frame.getMethodName().equals("exit")));
+        return task.unfinishedStarts() + (counts ? 1 : 0);
     }
 
     void start() {
+        hasStarted = true;
+        deadlineNanos = environment.nanoTime() + type.timeout().toNanos();
         if (limit.isStillHanging(task.idempotencyKey())) {
             finish(Outcome.failed("an earlier attempt has timed out and has not returned yet"));
             return;
@@ -86,7 +128,8 @@ final class RunningTaskAttempt<S, I> implements Runnable {
         try {
             environment.blockingExecutor().execute(this);
         } catch (RejectedExecutionException | OutOfMemoryError noThread) {
-            finish(Outcome.notCalled("there is no thread for the handler: " + noThread));
+            finish(Outcome.failed(
+                    Outcome.Kind.NOT_CALLED, "there is no thread for the handler: " + noThread, noThread));
         }
     }
 
@@ -121,7 +164,8 @@ final class RunningTaskAttempt<S, I> implements Runnable {
         try {
             input = input();
         } catch (Throwable e) {
-            return Outcome.notCalled("the input cannot be decoded: " + EntityStringValidator.describe(e));
+            return Outcome.failed(
+                    Outcome.Kind.NOT_CALLED, "the input cannot be decoded: " + EntityStringValidator.describe(e), e);
         }
         try {
             Command<S, ?> command = handler.run(
@@ -131,9 +175,18 @@ final class RunningTaskAttempt<S, I> implements Runnable {
                             RowKeys.nameOfTask(row),
                             task.idempotencyKey(),
                             task.failures() + 1));
-            return new Outcome(command == null ? null : schemas.encodeTaskResult(command), null, false);
+            byte[] encoded = command == null ? null : schemas.encodeTimer(command);
+            if (encoded != null && encoded.length > Batch.MAX_COMMAND_BYTES) {
+                return Outcome.failed(
+                        Outcome.Kind.TOO_LARGE,
+                        "the handler has finished, but its command has " + encoded.length
+                                + " bytes, and must not exceed " + Batch.MAX_COMMAND_BYTES
+                                + ". Return a reference to large data instead",
+                        null);
+            }
+            return new Outcome(Outcome.Kind.SUCCEEDED, encoded, null, null);
         } catch (Throwable e) {
-            return Outcome.failed("the handler threw " + EntityStringValidator.describe(e));
+            return Outcome.failed(Outcome.Kind.FAILED, "the handler threw " + EntityStringValidator.describe(e), e);
         }
     }
 
@@ -170,7 +223,11 @@ final class RunningTaskAttempt<S, I> implements Runnable {
     synchronized void abandon(String reason) {
         if (outcome == null) {
             outcome = Outcome.failed(reason);
-            limit.abandon(task.isRetry(), task.idempotencyKey());
+            if (hasStarted) {
+                limit.abandon(task.isRetry(), task.idempotencyKey());
+            } else {
+                limit.release(task.isRetry());
+            }
             if (thread != null) {
                 thread.interrupt();
             }

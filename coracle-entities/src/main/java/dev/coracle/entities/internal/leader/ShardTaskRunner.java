@@ -25,11 +25,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 
 /**
  * Runs the tasks that a shard's entities have started, such as calls to external systems. Only the shard's leader runs
- * tasks, and it replicates each outcome in a log entry. The start of a task is not replicated, so a new leader reruns
- * any task whose outcome was not committed. Thread-safe.
+ * tasks, and it replicates each outcome in a log entry. A new leader reruns any task whose outcome was not committed.
+ * Such a task may have crashed the previous leader, so its start is committed first. Thread-safe.
  */
 public final class ShardTaskRunner {
     /** The interval at which the leader looks for a task's handler while the application has not registered one. */
@@ -42,16 +43,16 @@ public final class ShardTaskRunner {
     private final Environment environment;
     private final ServiceAndTaskHandlerRegistry services;
     private final TaskOutcomeWriter outcomes;
+    private final SuspendedTaskWarnings suspended = new SuspendedTaskWarnings();
 
     /**
      * The current execution (attempt) of each task, by task ID. A finished attempt stays in the map until its outcome
      * has been applied to the shard.
      */
-    private final Map<Long, RunningTaskAttempt<?, ?>> attempts = new LinkedHashMap<>();
+    final Map<Long, RunningTaskAttempt<?, ?>> attempts = new LinkedHashMap<>();
 
     /**
-     * This leader's scanners for the queues of pending tasks, by the stored name of the task type. Each list has two
-     * scanners: one for new tasks, and one for retries.
+     * This leader's scanners for the queues of pending tasks, by the stored name of the task type.
      */
     private final Map<String, List<TaskQueueScanner>> queues = new HashMap<>();
 
@@ -60,6 +61,10 @@ public final class ShardTaskRunner {
 
     private TaskHandoverHold handover = new TaskHandoverHold();
     private long term;
+
+    /** The highest ID that an earlier leader has assigned. */
+    private long inheritedId;
+
     private volatile long wakeMillis;
 
     public ShardTaskRunner(
@@ -106,7 +111,7 @@ public final class ShardTaskRunner {
     }
 
     private void reset() {
-        queues.values().forEach(pair -> pair.forEach(this::withdraw));
+        queues.values().forEach(scanners -> scanners.forEach(this::withdraw));
         queues.clear();
         attempts.values().forEach(attempt -> attempt.abandon("the leader has changed"));
         attempts.clear();
@@ -127,13 +132,15 @@ public final class ShardTaskRunner {
             if (term != turn.term()) {
                 reset();
                 term = turn.term();
+                inheritedId = batch.lastId();
             }
             if (counts.isEmpty() && attempts.isEmpty() && queues.isEmpty()) {
                 return () -> false;
             }
             known = List.copyOf(attempts.values());
         }
-        List<RunningTaskAttempt<?, ?>> ended = collectEnded(known, batch);
+        suspended.refresh(counts.keySet(), applied, turn.term());
+        List<RunningTaskAttempt<?, ?>> unwritten = collectUnwritten(known, batch, turn);
         Map<String, TaskCounts> types = new TreeMap<>(counts);
         synchronized (attempts) {
             queues.keySet().forEach(type -> types.putIfAbsent(type, new TaskCounts(0, 0)));
@@ -147,17 +154,19 @@ public final class ShardTaskRunner {
                         && !paused.contains(name)
                         && !paused.contains(type.name())
                         // Start no new tasks while more tasks have finished than one log entry can record.
-                        && ended.size() <= ShardBatchBuilder.MAX_ROUNDS;
-                startDue(name, type, mayStart, batch, turn);
+                        && unwritten.size() <= ShardBatchBuilder.MAX_ROUNDS;
+                startDue(name, type, mayStart, batch, turn, unwritten);
             }
         });
-        Iterator<RunningTaskAttempt<?, ?>> next = ended.iterator();
+        Iterator<RunningTaskAttempt<?, ?>> next = unwritten.iterator();
         return () -> {
             boolean isWritten = false;
             while (!isWritten && next.hasNext()) {
                 RunningTaskAttempt<?, ?> attempt = next.next();
-                attempt.wasOffered = true;
-                isWritten = outcomes.write(attempt, batch);
+                attempt.wasOffered = attempt.outcome() != null;
+                isWritten = attempt.wasOffered
+                        ? outcomes.write(attempt, batch)
+                        : TaskOutcomeWriter.writeStarts(attempt, attempt.unfinishedStarts(turn.isHeld()), batch);
                 if (!isWritten) {
                     // The outcome is obsolete, for example because the task was canceled. The leader may thus have
                     // nothing to commit and go idle. Schedule a wake-up, so that it discards this attempt and starts
@@ -170,58 +179,89 @@ public final class ShardTaskRunner {
     }
 
     /**
-     * Fails the task attempts that have timed out, and returns the finished attempts whose outcomes are not stored yet.
+     * Fails the task attempts that have timed out, and returns those whose outcome or start is not stored yet.
      *
      * <p>A log entry that contains an outcome may be rejected. An attempt is therefore returned again on each call,
      * until its stored task has been updated or removed.
      */
-    private List<RunningTaskAttempt<?, ?>> collectEnded(
-            List<RunningTaskAttempt<?, ?>> known, UncommittedBatchState batch) {
-        List<RunningTaskAttempt<?, ?>> ended = new ArrayList<>();
+    private List<RunningTaskAttempt<?, ?>> collectUnwritten(
+            List<RunningTaskAttempt<?, ?>> known, UncommittedBatchState batch, Turn<?, ?> turn) {
+        List<RunningTaskAttempt<?, ?>> unwritten = new ArrayList<>();
         long nowNanos = environment.nanoTime();
         for (RunningTaskAttempt<?, ?> attempt : known) {
-            if (attempt.deadlineNanos - nowNanos <= 0) {
+            if (attempt.recordsStart && attempt.outcome() == null && !startIfRecorded(attempt, batch, turn)) {
+                unwritten.add(attempt);
+            }
+            if (attempt.hasStarted && attempt.deadlineNanos - nowNanos <= 0) {
                 attempt.abandon(
                         "the attempt timed out after " + attempt.type.timeout().toMillis() + " ms");
             }
             if (attempt.outcome() == null) {
-                wakeIn(TimeUnit.NANOSECONDS.toMillis(attempt.deadlineNanos - nowNanos + 999_999), batch);
+                if (attempt.hasStarted) {
+                    wakeIn(TimeUnit.NANOSECONDS.toMillis(attempt.deadlineNanos - nowNanos + 999_999), batch);
+                }
             } else if (!attempt.wasOffered || TaskOutcomeWriter.isCurrent(attempt, batch)) {
-                ended.add(attempt);
+                unwritten.add(attempt);
             } else {
                 synchronized (attempts) {
                     attempts.remove(attempt.task.id());
                 }
             }
         }
-        return ended;
+        return unwritten;
+    }
+
+    /** Calls the handler once the start is committed. Returns false if the task's count of starts must be written. */
+    private boolean startIfRecorded(RunningTaskAttempt<?, ?> attempt, UncommittedBatchState batch, Turn<?, ?> turn) {
+        boolean isCurrent = TaskOutcomeWriter.isCurrent(attempt, batch);
+        if (isCurrent
+                && Objects.requireNonNull(batch.tasks.get(attempt.row)).unfinishedStarts()
+                        != attempt.unfinishedStarts(turn.isHeld())) {
+            return false;
+        }
+        synchronized (attempts) {
+            if (attempt.hasStarted || attempt.outcome() != null || turn.isHeld()) {
+                return true;
+            }
+            if (isCurrent) {
+                attempt.start();
+            } else {
+                attempt.abandon("the task was canceled");
+            }
+        }
+        return true;
     }
 
     private <S, I> void startDue(
-            String name, TaskDefinition<S, I> type, boolean mayStart, UncommittedBatchState batch, Turn<?, ?> turn) {
+            String name,
+            TaskDefinition<S, I> type,
+            boolean mayStart,
+            UncommittedBatchState batch,
+            Turn<?, ?> turn,
+            List<RunningTaskAttempt<?, ?>> unwritten) {
         TaskHandler<S, I> handler = mayStart ? services.handler(type) : null;
-        List<TaskQueueScanner> pair;
+        List<TaskQueueScanner> scanners;
         synchronized (attempts) {
-            pair = queues.computeIfAbsent(
+            scanners = queues.computeIfAbsent(
                     name,
-                    absent -> List.of(
-                            new TaskQueueScanner(name, false, environment::wake),
-                            new TaskQueueScanner(name, true, environment::wake)));
+                    absent -> Stream.of(StoredTask.Queue.values())
+                            .map(queue -> new TaskQueueScanner(name, queue, environment::wake))
+                            .toList());
         }
         if (handler == null) {
-            pair.forEach(this::withdraw);
+            scanners.forEach(this::withdraw);
             if (mayStart) {
                 wakeIn(HANDLER_POLL_MILLIS, batch);
             }
             return;
         }
-        List<TaskQueueScanner> open = new ArrayList<>(pair);
+        List<TaskQueueScanner> open = new ArrayList<>(scanners);
         for (int round = 0; !open.isEmpty(); round++) {
             if (round == ShardBatchBuilder.MAX_ROUNDS || (round > 0 && turn.isOver())) {
                 wakeIn(1, batch);
                 return;
             }
-            open.removeIf(queue -> !startNext(queue, type, handler, batch, turn));
+            open.removeIf(queue -> !startNext(queue, type, handler, batch, turn, unwritten));
         }
     }
 
@@ -234,7 +274,8 @@ public final class ShardTaskRunner {
             TaskDefinition<S, I> type,
             TaskHandler<S, I> handler,
             UncommittedBatchState batch,
-            Turn<?, ?> turn) {
+            Turn<?, ?> turn,
+            List<RunningTaskAttempt<?, ?>> unwritten) {
         TaskConcurrencyLimit limit = services.limitOf(type);
         byte[] row = queue.firstDue(applied, batch.nowMillis);
         if (row.length == 0) {
@@ -257,16 +298,37 @@ public final class ShardTaskRunner {
                 return false;
             }
             if (hasOwner && !attempts.containsKey(task.id())) {
-                if (!limit.tryAcquire(queue.requester)) {
+                if (task.needsSuspension()) {
+                    attempt.suspend();
+                    unwritten.add(attempt);
+                } else if (awaitsOtherSuspect(task)) {
+                    limit.withdraw(queue.requester);
                     return false;
+                } else if (!limit.tryAcquire(queue.requester)) {
+                    return false;
+                } else if (mayHaveCrashedLeader(task, queue.starts++ < type.concurrency(), turn)) {
+                    attempt.recordsStart = true;
+                    unwritten.add(attempt);
+                } else {
+                    wakeIn(type.timeout().toMillis(), batch);
+                    attempt.start();
                 }
                 attempts.put(task.id(), attempt);
-                wakeIn(type.timeout().toMillis(), batch);
-                attempt.start();
             }
         }
         queue.skipFirst();
         return true;
+    }
+
+    /** Suspended tasks run one at a time. Otherwise a harmless one would always be stopped by the one that crashes. */
+    private boolean awaitsOtherSuspect(StoredTask task) {
+        return task.suspendedAt() > 0 && attempts.values().stream().anyMatch(other -> other.task.suspendedAt() > 0);
+    }
+
+    /** The tasks that an earlier leader was running are at the front of their queues, so a backlog needs no records. */
+    private boolean mayHaveCrashedLeader(StoredTask task, boolean isAtFront, Turn<?, ?> turn) {
+        return turn.requiredLevel() >= StoredTask.START_COUNT_LEVEL
+                && (task.unfinishedStarts() > 0 || (isAtFront && task.id() <= inheritedId));
     }
 
     private void withdraw(TaskQueueScanner queue) {
@@ -292,8 +354,9 @@ public final class ShardTaskRunner {
     public void onApplied(Batch batch) {
         synchronized (attempts) {
             for (Batch.Write write : queues.isEmpty() ? List.<Batch.Write>of() : batch.writes()) {
+                suspended.onWrite(write.key());
                 if (write.key()[0] == RowKeys.TASK_QUEUES && write.value() != null) {
-                    queues.values().forEach(pair -> pair.forEach(queue -> queue.onAdded(write.key())));
+                    queues.values().forEach(scanners -> scanners.forEach(queue -> queue.onAdded(write.key())));
                 }
             }
         }
@@ -307,6 +370,7 @@ public final class ShardTaskRunner {
             TaskDefinition<?, ?> type = schemas.own.taskNamed(name);
             String subject = "tasks of the type " + name + " are waiting (" + count.queued() + "), because ";
             String failure = outcomes.repeatedFailure(name);
+            suspended.of(name).ifPresent(warnings::add);
             if (type == null) {
                 if (!schemas.own.dropsTask(name)) {
                     warnings.add(subject + "this version does not list that type with EntityType.task");

@@ -5,6 +5,7 @@ import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.StoredTask;
+import dev.coracle.entities.internal.leader.RunningTaskAttempt.Outcome.Kind;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.TaskDefinition;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
@@ -61,18 +62,44 @@ final class TaskOutcomeWriter {
         }
         RunningTaskAttempt.Outcome outcome = Objects.requireNonNull(attempt.outcome());
         StoredTask task = Objects.requireNonNull(batch.tasks.get(attempt.row));
-        if (outcome.failure() == null) {
+        if (outcome.kind() == Kind.SUSPENDED) {
+            StoredTask suspended = task.suspended(batch.nowMillis);
+            batch.tasks.put(attempt.row, suspended);
+            LOG.warn(
+                    "the task {} of the type {} in \"{}\" is suspended for five minutes: {}",
+                    nameOf(attempt.row),
+                    task.type(),
+                    group,
+                    suspended.reason());
+        } else if (outcome.failure() == null) {
             finish(attempt.row, outcome.command(), batch);
-        } else if (outcome.mayGiveUp()
-                && (task.failures() + 1 >= attempt.type.maxAttempts()
-                        || batch.nowMillis - task.startedMillis() >= attempt.type.maxAgeMillis())) {
+        } else if (outcome.kind() == Kind.TOO_LARGE
+                || (outcome.kind() == Kind.FAILED
+                        && (task.failures() + 1 >= attempt.type.maxAttempts()
+                                || batch.nowMillis - task.startedMillis() >= attempt.type.maxAgeMillis()))) {
             giveUp(attempt, task, outcome.failure(), batch);
         } else {
             long dueMillis = batch.nowMillis + TimerAndMessageQueue.backoffMillis(task.failures());
             batch.tasks.put(attempt.row, task.withAttempts(dueMillis, task.failures() + 1, outcome.failure()));
         }
-        note(attempt, outcome.failure(), batch);
+        note(attempt, outcome, batch);
         return true;
+    }
+
+    /** Writes the number of unfinished starts, and returns true, unless the attempt's task no longer exists. */
+    static boolean writeStarts(RunningTaskAttempt<?, ?> attempt, int starts, UncommittedBatchState batch) {
+        if (!isCurrent(attempt, batch)) {
+            return false;
+        }
+        batch.tasks.put(
+                attempt.row,
+                Objects.requireNonNull(batch.tasks.get(attempt.row)).withUnfinishedStarts(starts));
+        return true;
+    }
+
+    static String nameOf(byte[] row) {
+        return EntityStringValidator.quoted(RowKeys.nameOfTask(row)) + " of "
+                + EntityStringValidator.quoted(RowKeys.entityOf(row));
     }
 
     private <S, I> void giveUp(
@@ -107,7 +134,9 @@ final class TaskOutcomeWriter {
      * Remembers a task's failure for the shard's status, if the task has failed repeatedly. To limit log output, only
      * the shard's 1st, 2nd, 4th, 8th and so on task failure is logged, unless debug logging is enabled.
      */
-    private void note(RunningTaskAttempt<?, ?> attempt, @Nullable String failure, UncommittedBatchState batch) {
+    private void note(
+            RunningTaskAttempt<?, ?> attempt, RunningTaskAttempt.Outcome outcome, UncommittedBatchState batch) {
+        String failure = outcome.failure();
         String type = attempt.task.type();
         if (!batch.tasks.hasRetries(type)) {
             repeatedFailures.remove(type);
@@ -115,13 +144,14 @@ final class TaskOutcomeWriter {
             repeatedFailures.put(type, failure);
         }
         if (failure != null && (Long.bitCount(++failures) == 1 || LOG.isDebugEnabled())) {
-            LOG.warn(
-                    "an attempt at a task of the type {} has failed in \"{}\" for {} ({} since the start): {}",
-                    type,
-                    group,
-                    EntityStringValidator.quoted(RowKeys.entityOf(attempt.row)),
-                    failures,
-                    EntityStringValidator.oneLine(failure));
+            String text = "the task " + nameOf(attempt.row) + " of the type " + type + " has failed in \"" + group
+                    + "\" (failure " + failures + " in this shard): " + EntityStringValidator.oneLine(failure);
+            Throwable cause = outcome.cause();
+            try {
+                LOG.warn(text, cause == null ? null : EntityStringValidator.loggable(cause, 8));
+            } catch (Throwable unprintable) {
+                LOG.warn(text);
+            }
         }
     }
 

@@ -2,16 +2,20 @@ package dev.coracle.entities.internal.leader;
 
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.ShardRowPage;
+import dev.coracle.entities.internal.format.StoredTask;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.services.TaskConcurrencyLimit;
 import java.util.Arrays;
 import java.util.List;
 
 /**
- * A leader's position in one queue of tasks. Each type of task has a queue for first attempts and a queue for retries, both
- * ordered by due time. A task stays in its queue while it runs, so a new leader starts from the beginning.
+ * A leader's position in one queue of tasks, which is ordered by due time.
+ * A task stays in its queue while it runs, so a new leader starts from the beginning.
  */
 final class TaskQueueScanner {
+    /** The longest backoff, plus a margin for clock skew. A task that is due even later was scheduled by a wrong clock. */
+    private static final long MAX_WAIT_MILLIS = StoredTask.SUSPENSION_MILLIS + 60_000;
+
     final String type;
     final TaskConcurrencyLimit.Requester requester;
     private final byte[] prefix;
@@ -22,10 +26,13 @@ final class TaskQueueScanner {
     /** A lower bound on the due times of the tasks that have not been scanned yet. */
     private long dueMillis = Long.MIN_VALUE;
 
-    TaskQueueScanner(String type, boolean isRetry, Runnable wake) {
+    /** The number of attempts that this leader has begun from this queue. */
+    long starts;
+
+    TaskQueueScanner(String type, StoredTask.Queue queue, Runnable wake) {
         this.type = type;
-        requester = new TaskConcurrencyLimit.Requester(this, isRetry, wake);
-        prefix = RowKeys.taskQueue(type, isRetry);
+        requester = new TaskConcurrencyLimit.Requester(this, queue != StoredTask.Queue.FIRST_ATTEMPTS, wake);
+        prefix = RowKeys.taskQueue(type, queue);
         position = prefix;
     }
 
@@ -35,14 +42,18 @@ final class TaskQueueScanner {
 
     /** Returns the key of the next task's row, or an empty array if no task is due. */
     byte[] firstDue(RowSource applied, long nowMillis) {
-        if (dueMillis > nowMillis) {
+        if (!isDue(nowMillis)) {
             return new byte[0];
         }
         List<ShardRowPage.Item> first = applied.list(position, RowKeys.end(prefix), false, 1, 1, (key, row) -> row)
                 .items();
         position = first.isEmpty() ? RowKeys.end(prefix) : first.get(0).row();
         dueMillis = first.isEmpty() ? Long.MAX_VALUE : RowKeys.numberAt(position, prefix.length);
-        return dueMillis > nowMillis ? new byte[0] : first.get(0).value();
+        return isDue(nowMillis) ? first.get(0).value() : new byte[0];
+    }
+
+    private boolean isDue(long nowMillis) {
+        return dueMillis <= nowMillis || (dueMillis != Long.MAX_VALUE && dueMillis > nowMillis + MAX_WAIT_MILLIS);
     }
 
     void skipFirst() {

@@ -6,13 +6,16 @@ import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.ShardCountersAndCursors.TaskCounts;
 import dev.coracle.entities.internal.format.StoredTask;
 import dev.coracle.entities.internal.rows.UncommittedRowOverlay;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the entities' tasks. Each task is either in its type's queue of first attempts, in its type's retry queue, or
- * set aside (parked).
+ * Stores the entities' tasks. Each task is either in one of its type's queues, or parked.
  */
 public final class EntityTaskStore {
     private final UncommittedRowOverlay rows;
@@ -34,6 +37,49 @@ public final class EntityTaskStore {
     public boolean hasRetries(String type) {
         TaskCounts ofType = counts.get(type);
         return ofType != null && ofType.retrying() > 0;
+    }
+
+    /** Returns the row key of the task with the given ID if it is in a retry queue, and otherwise null. */
+    public byte @Nullable [] findFailing(ParkedJobId id) {
+        RowValueFormats.State owner = rows.get(RowKeys.state(id.key()), RowValueFormats.STATE);
+        if (owner == null) {
+            return null;
+        }
+        List<byte[]> found = new ArrayList<>(1);
+        byte[] prefix = RowKeys.tasks(id.key(), owner.incarnation());
+        rows.scan(prefix, RowKeys.end(prefix), false, (row, value) -> {
+            StoredTask task = StoredTask.CODEC.decode(value);
+            if (task.id() == id.number() && task.isRetry() && !task.isParked()) {
+                found.add(row);
+            }
+            return task.id() != id.number();
+        });
+        return found.isEmpty() ? null : found.get(0);
+    }
+
+    /**
+     * Returns the row keys of the first tasks in the retry queues, sorted by the keys that they would have if parked.
+     * Reads all queue entries, because their own order changes with each attempt and so cannot be used for paging.
+     */
+    public NavigableMap<byte[], byte[]> listFailing(byte[] after, int limit) {
+        NavigableMap<byte[], byte[]> first = new TreeMap<>(Arrays::compareUnsigned);
+        for (String type : counts.keySet()) {
+            for (StoredTask.Queue queue : List.of(StoredTask.Queue.RETRIES, StoredTask.Queue.SUSPENDED)) {
+                byte[] prefix = RowKeys.taskQueue(type, queue);
+                rows.scan(prefix, RowKeys.end(prefix), false, (entry, row) -> {
+                    byte[] key = RowKeys.of(
+                            RowKeys.PARKED, RowKeys.entityOf(row), RowKeys.numberAt(entry, entry.length - Long.BYTES));
+                    if (Arrays.compareUnsigned(key, after) > 0) {
+                        first.put(key, row);
+                    }
+                    if (first.size() > limit) {
+                        first.pollLastEntry();
+                    }
+                    return true;
+                });
+            }
+        }
+        return first;
     }
 
     /** Stores a task under the given row key, replacing any task that is stored there. */
@@ -69,7 +115,7 @@ public final class EntityTaskStore {
     }
 
     private static byte[] queueKeyOf(StoredTask task) {
-        return RowKeys.with(RowKeys.with(RowKeys.taskQueue(task.type(), task.isRetry()), task.dueMillis()), task.id());
+        return RowKeys.with(RowKeys.with(RowKeys.taskQueue(task.type(), task.queue()), task.dueMillis()), task.id());
     }
 
     private void count(StoredTask task, int change) {

@@ -78,6 +78,10 @@ public final class UncommittedBatchState {
                 before.counts().keys());
     }
 
+    public long lastId() {
+        return lastId;
+    }
+
     public long nextId() {
         return ++lastId;
     }

@@ -3,6 +3,7 @@ package dev.coracle.entities.internal.shard;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.leader.CrossShardPoisonJobTracker;
+import dev.coracle.entities.internal.leader.ShardTaskRunner;
 import dev.coracle.entities.internal.local.TestShardBatchContext;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.rows.RowStore;
@@ -39,5 +40,9 @@ public final class ShardAccess {
                 return level;
             }
         };
+    }
+
+    public static ShardTaskRunner tasksOf(ShardStateMachine shard) {
+        return shard.state().tasks;
     }
 }

@@ -38,11 +38,11 @@ public record EntityPrinter(PrintWriter out, boolean isJson) {
         }
     }
 
-    public void print(Page<String, ParkedWork> parked) throws JsonProcessingException {
+    public void print(Page<String, ParkedWork> parked, String ifEmpty) throws JsonProcessingException {
         if (isJson) {
             json(withParked(JsonNodeFactory.instance.objectNode(), parked));
         } else if (parked.entries().isEmpty()) {
-            line("No parked work was found.");
+            line(ifEmpty);
         } else {
             parked.values().forEach(this::describe);
             parked.next().ifPresent(last -> line("There is more; give the last id to --after."));
@@ -61,8 +61,10 @@ public record EntityPrinter(PrintWriter out, boolean isJson) {
     }
 
     private void describe(ParkedWork work) {
-        line("parked " + work.id() + ": " + kindOf(work) + (work.kind() == ParkedWork.Kind.TIMER ? " " : " from ")
-                + work.source());
+        boolean isFailingTask =
+                work.taskType().isPresent() && !work.nextAttempt().equals(ParkedWork.WHEN_RESUMED);
+        line((isFailingTask ? "failing " : "parked ") + work.id() + ": " + kindOf(work)
+                + (work.kind() == ParkedWork.Kind.TIMER ? " " : " from ") + work.source());
         line(work.taskType().map(type -> "  input of " + type + ": ").orElse("  command: ") + work.command());
         line("  reason: " + work.reason());
         line("  attempts: " + work.attempts() + " since " + work.since()
