@@ -86,10 +86,8 @@ record EntityAdminHandler(
         }
         if (request instanceof ShardRequest.Migrate) {
             return schemas.usesTags()
-                    ? new ShardResponse(
-                            MigrationProgress.CODEC.encode(new SchemaMigrationStep(schemas, batch).step(turn)),
-                            null,
-                            null)
+                    ? ShardResponse.ofValue(
+                            MigrationProgress.CODEC.encode(new SchemaMigrationStep(schemas, batch).step(turn)))
                     : levelTooLow("migrating", "would not read the rewritten values");
         }
         if (request instanceof ShardRequest.ListPaused) {
@@ -145,7 +143,7 @@ record EntityAdminHandler(
     }
 
     private ShardResponse listPaused() {
-        return new ShardResponse(ShardRequest.ListPaused.CLASSES.encode(paused.inThisShard()), null, null);
+        return ShardResponse.ofValue(ShardRequest.ListPaused.CLASSES.encode(paused.inThisShard()));
     }
 
     /**
@@ -168,7 +166,7 @@ record EntityAdminHandler(
                 batch.tasks.put(
                         taskRow, task.isParked() ? task.restarted(batch.nowMillis) : task.dueBy(batch.nowMillis));
             }
-            return new ShardResponse(new byte[] {1}, null, null);
+            return ShardResponse.ofValue(new byte[] {1});
         }
         PendingTimerOrMessage job = jobs.at(RowKeys.parked(request.id()));
         if (job == null) {
@@ -184,7 +182,7 @@ record EntityAdminHandler(
         } else {
             batch.parking.force(request.id(), Objects.requireNonNull(job.parked()), batch.nowMillis);
         }
-        return new ShardResponse(new byte[] {1}, null, null);
+        return ShardResponse.ofValue(new byte[] {1});
     }
 
     private EntityReport report(String key) {
