@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -206,6 +207,15 @@ public final class ClusterClient implements AutoCloseable {
      */
     public void backup(OutputStream out) throws IOException {
         BackupReceiver.receive(calls, out);
+    }
+
+    /**
+     * Asks the members when the last scheduled or manual backup of the whole cluster was completed.
+     *
+     * @return a future that completes with the latest time that a responding member reports, if there is any
+     */
+    public CompletableFuture<Optional<Instant>> lastBackup() {
+        return calls.lastBackup();
     }
 
     /**

@@ -572,6 +572,12 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         }
     }
 
+    void startBackupSchedule() {
+        engine().context()
+                .backupScheduler()
+                .ifPresent(scheduler -> scheduler.start(() -> await(read(machine -> true)), this::backup));
+    }
+
     /**
      * Returns the time at which any member or client last completed a backup of the whole running cluster, or an empty
      * optional if no backup is known.

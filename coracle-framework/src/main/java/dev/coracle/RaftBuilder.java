@@ -554,6 +554,50 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
+     * Enables scheduled backups of the whole cluster at this interval, from one second to 365 days. The default, zero,
+     * disables them. Also set {@link #backupDirectory} or {@link #backupTarget}, with the same values on all members.
+     */
+    public RaftBuilder<C, R, S> backupEvery(Duration value) {
+        settings.require(
+                value.isZero()
+                        || (value.compareTo(Duration.ofSeconds(1)) >= 0 && value.compareTo(Duration.ofDays(365)) <= 0),
+                "backupEvery",
+                value,
+                "must be from one second to 365 days, or zero for no backups");
+        settings.backupEvery = value;
+        return this;
+    }
+
+    /**
+     * Sets the directory for {@linkplain #backupEvery scheduled backups}. The directory must exist, and should be on
+     * storage that all members share.
+     */
+    public RaftBuilder<C, R, S> backupDirectory(Path value) {
+        settings.require(!value.toString().isBlank(), "backupDirectory", "\"" + value + "\"", "must name a directory");
+        settings.backupDirectory = value;
+        return this;
+    }
+
+    /**
+     * Stores {@linkplain #backupEvery scheduled backups} in the given target, such as an object store, instead of the
+     * {@link #backupDirectory}.
+     */
+    public RaftBuilder<C, R, S> backupTarget(BackupTarget value) {
+        settings.backupTarget = Objects.requireNonNull(value, "backupTarget");
+        return this;
+    }
+
+    /**
+     * Sets how many {@linkplain #backupEvery scheduled backups} to keep. The default is 7. Older backups are deleted only
+     * after a new one has been stored, and only if this cluster's schedule wrote them.
+     */
+    public RaftBuilder<C, R, S> backupKeep(int value) {
+        settings.require(value > 0, "backupKeep", value, "must be greater than 0");
+        settings.backupKeep = value;
+        return this;
+    }
+
+    /**
      * Sets the maximum size of an encoded command, in bytes. Must be between 1 byte and 8 MiB, and the same on all
      * members. The default is 1 MiB.
      */
@@ -942,7 +986,10 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
             // that the member cannot adopt a different one from the cluster that it joins.
             checked.dialect = Dialect.NATIVE;
         }
-        return running(ServerProcessComponents.start(checked, world).root(), world);
+        Raft<C, R, S> raft =
+                running(ServerProcessComponents.start(checked, world).root(), world);
+        raft.startBackupSchedule();
+        return raft;
     }
 
     /**

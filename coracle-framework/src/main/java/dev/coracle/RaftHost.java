@@ -541,6 +541,14 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
+    void startBackupSchedule() {
+        host.root()
+                .context()
+                .backupScheduler()
+                .ifPresent(scheduler ->
+                        scheduler.start(() -> !readCatalogue().groups().isEmpty(), this::backup));
+    }
+
     private void requireNotStopped(GroupMetadata group) {
         ReplicaLifecycleManager lifecycle = host.replicas().slot(group.name(), group.id());
         if (lifecycle != null && lifecycle.status().hasFailed()) {

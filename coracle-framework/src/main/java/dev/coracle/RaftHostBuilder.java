@@ -304,6 +304,42 @@ public final class RaftHostBuilder {
     }
 
     /**
+     * Enables scheduled backups of the whole cluster at this interval, from one second to 365 days. The default, zero,
+     * disables them. Also set {@link #backupDirectory} or {@link #backupTarget}, with the same values on all hosts.
+     */
+    public RaftHostBuilder backupEvery(Duration value) {
+        root.backupEvery(value);
+        return this;
+    }
+
+    /**
+     * Sets the directory for {@linkplain #backupEvery scheduled backups}. The directory must exist, and should be on
+     * storage that all hosts share.
+     */
+    public RaftHostBuilder backupDirectory(Path value) {
+        root.backupDirectory(value);
+        return this;
+    }
+
+    /**
+     * Stores {@linkplain #backupEvery scheduled backups} in the given target, such as an object store, instead of the
+     * {@link #backupDirectory}.
+     */
+    public RaftHostBuilder backupTarget(BackupTarget value) {
+        root.backupTarget(value);
+        return this;
+    }
+
+    /**
+     * Sets how many {@linkplain #backupEvery scheduled backups} to keep. The default is 7. Older backups are deleted only
+     * after a new one has been stored, and only if this cluster's schedule wrote them.
+     */
+    public RaftHostBuilder backupKeep(int value) {
+        root.backupKeep(value);
+        return this;
+    }
+
+    /**
      * Sets the maximum total size of in-flight requests across all groups, in bytes. A single group may use a quarter
      * of it. See {@link RaftBuilder#maxPendingBytes}.
      */
@@ -494,7 +530,9 @@ public final class RaftHostBuilder {
                 RaftHost::startService,
                 world);
         UnusedSettingsDetector.log(unused.ofHost());
-        return new RaftHost(host, RaftBuilder.running(host.root(), world), declarations, world);
+        RaftHost started = new RaftHost(host, RaftBuilder.running(host.root(), world), declarations, world);
+        started.startBackupSchedule();
+        return started;
     }
 
     private static void check(MemberConfiguration<?, ?, ?> host) {

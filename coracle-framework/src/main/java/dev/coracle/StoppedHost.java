@@ -100,6 +100,22 @@ public final class StoppedHost implements AutoCloseable {
         }
 
         /**
+         * Returns a source that makes the whole restored cluster a rehearsal, for testing a backup. A rehearsal runs no
+         * tasks, publishes no events and takes no scheduled backups, even after restarts and on hosts that join it.
+         * Without this option, the tasks of restored entities run as soon as the host starts.
+         *
+         * <p>{@code cluster effects --release} ends the rehearsal. In Java, call
+         * {@link EffectsControl#releasePublishers} on {@link ClusterClient#effects}, and then on each group. Releasing
+         * only a group resumes only that group's tasks and events.
+         */
+        public Source rehearsal() {
+            return new Source((restore, world, options) -> {
+                restore.rehearse();
+                addition.to(restore, world, options);
+            });
+        }
+
+        /**
          * Returns a copy of this source with a listener. For each restored group, the listener receives the last event
          * that the group emitted before the backup. Only groups that use events, messages or timers are reported. The
          * listener is called before {@code restore} returns.
@@ -234,6 +250,15 @@ public final class StoppedHost implements AutoCloseable {
     public static void restoreWithoutGroups(Path dataDirectory, InputStream backup)
             throws StartException, IOException, StorageException {
         HostBackupRestorer restore = new HostBackupRestorer(World.real(), StoreRevisions.LARGE);
+        restore.addHost(backup, new HostBackupRestorer.Options(false, last -> {}));
+        restore.runWithoutGroups(dataDirectory);
+    }
+
+    /** Creates a new cluster like {@link #restoreWithoutGroups}, but as a {@linkplain Source#rehearsal rehearsal}. */
+    public static void rehearseWithoutGroups(Path dataDirectory, InputStream backup)
+            throws StartException, IOException, StorageException {
+        HostBackupRestorer restore = new HostBackupRestorer(World.real(), StoreRevisions.LARGE);
+        restore.rehearse();
         restore.addHost(backup, new HostBackupRestorer.Options(false, last -> {}));
         restore.runWithoutGroups(dataDirectory);
     }

@@ -24,6 +24,7 @@ import dev.coracle.internal.effects.state.LastEventIdFinder;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.state.ConfChangeContextCodec;
 import dev.coracle.internal.state.CoracleLogFormat;
+import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.LogFormat;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.SkippedEntryMarkerFiles;
@@ -464,6 +465,34 @@ public final class StoppedMember implements AutoCloseable {
                     EntryType.NORMAL,
                     new EffectLogEntry.Release(current.clusterId()).encode())));
         }
+    }
+
+    /**
+     * Makes the cluster that was just restored into this directory a rehearsal, for testing a backup. A rehearsal takes
+     * no scheduled backups until {@link EffectsControl#releasePublishers} is called on the running cluster.
+     *
+     * @throws StartException if this member is not the only member of a restored cluster
+     */
+    public void beginRehearsal() throws StartException, StorageException {
+        ClusterIdentityFile current = directory.member();
+        if (!ClusterIds.isRestored(current.clusterId()) || !members().equals(List.of(id()))) {
+            throw new StartException(
+                    StartException.Kind.REFUSED,
+                    directory.path() + " is not the only member of a restored cluster; restore a backup first");
+        }
+        directory.setClusterFile(current.withFloor(current.floor().max(CompatibilityVersion.LEVEL_10)));
+        long term = Math.max(recovered.hardState().term(), last.term()) + 1;
+        commit(List.of(
+                new Entry(
+                        term,
+                        last.index() + 1,
+                        EntryType.NORMAL,
+                        new EntryEnvelope.RequireVersion(CompatibilityVersion.LEVEL_10).encode()),
+                new Entry(
+                        term,
+                        last.index() + 2,
+                        EntryType.NORMAL,
+                        new EntryEnvelope.Rehearsal(current.clusterId()).encode())));
     }
 
     private void maybeAddJump(List<Entry> entries, StoreRevisions revisions, long clusterId)

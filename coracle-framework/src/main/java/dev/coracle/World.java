@@ -90,6 +90,11 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
          */
         void runToEnd(String name, Runnable task);
 
+        /** Runs a task that may wait for requests or block forever, on a thread that does not keep the JVM alive. */
+        default void runDetached(Runnable task) {
+            taskHandlers().execute(task);
+        }
+
         /**
          * Returns the executor for the callbacks of futures. Raft threads submit to it, so it must neither block nor
          * run a task on the calling thread.

@@ -201,6 +201,7 @@ class WaitsInApplyTest {
                     entry("RaftClient.openSession/0", () -> client.openSession().thenCompose(ClientSession::close)),
                     entry("ClusterClient.members/0", own::members),
                     entry("ClusterClient.status/0", own::status),
+                    entry("ClusterClient.lastBackup/0", own::lastBackup),
                     entry("ClusterClient.canStop/1", () -> own.canStop(raft.id())),
                     entry("ClusterClient.verify/1", () -> operator.verify(PATIENCE)),
                     entry(

@@ -161,6 +161,9 @@ class OperatingGuideTest {
         assertThat(addAVisit("60072")).as("the backup has the first visit only").isEqualTo(2);
         kill("60072");
         kill("60071");
+
+        follow("./coracle cluster check-backup monday.backup", "monday.backup: intact backup .*");
+        follow("./coracle cluster restore --rehearsal .*", "this cluster is a rehearsal: .*\ndone: .*");
     }
 
     private void recover() throws Exception {

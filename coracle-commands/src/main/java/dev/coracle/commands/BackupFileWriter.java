@@ -6,6 +6,7 @@ import dev.coracle.node.DiskFile;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.text.Phrase;
+import java.io.BufferedOutputStream;
 import java.io.Console;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -123,7 +124,7 @@ final class BackupFileWriter {
         unfinished.toFile().deleteOnExit();
         try {
             try (DiskFile created = disk.open(unfinished, Disk.Mode.CREATE_NEW)) {
-                fetch(unfinished, attempts);
+                fetch(unfinished, created, attempts);
                 created.sync();
             }
             Files.move(unfinished, file);
@@ -137,12 +138,19 @@ final class BackupFileWriter {
      * Downloads a backup into the given file, and starts again if the sending member fails halfway. If that member
      * failed because its own files are damaged, it refuses the next request, so the retry goes to another member.
      */
-    private void fetch(Path file, int attempts) throws IOException, StartException, StorageException {
+    private void fetch(Path file, DiskFile handle, int attempts) throws IOException, StartException, StorageException {
         for (int attempt = 1; ; attempt++) {
             // Open the temporary file without the CREATE option, so that it is not created again after the shutdown
             // hook has deleted it.
             ProgressReportingOutputStream out = new ProgressReportingOutputStream(
-                    Files.newOutputStream(file, StandardOpenOption.TRUNCATE_EXISTING),
+                    new BufferedOutputStream(Files.newOutputStream(file, StandardOpenOption.TRUNCATE_EXISTING)) {
+                        // The cluster records the time of the backup after the last flush.
+                        @Override
+                        public synchronized void flush() throws IOException {
+                            super.flush();
+                            handle.sync();
+                        }
+                    },
                     command.commandLine().getErr());
             try (out) {
                 source.writeTo(out);

@@ -66,6 +66,7 @@ import picocli.CommandLine.Spec;
             MembershipCommands.Transfer.class,
             MembershipCommands.Snapshot.class,
             VerifyCommand.class,
+            CheckBackupCommand.class,
             EffectsCommand.class,
             RequireVersionCommand.class
         },
@@ -92,7 +93,14 @@ public final class ClusterCommand implements Runnable {
                     .group("Monitoring", "status", "watch", "members", "groups", "effects", "verify")
                     .group("Maintenance and upgrades", "can-stop", "transfer", "snapshot", "require")
                     .group("Membership", "add", "replace", "remove", "promote", "demote")
-                    .group("Backup and recovery", "backup", "restore", "restore-groups", "recover", "recover-group")
+                    .group(
+                            "Backup and recovery",
+                            "backup",
+                            "check-backup",
+                            "restore",
+                            "restore-groups",
+                            "recover",
+                            "recover-group")
                     .group("Groups on hosts", "create", "delete", "restart", "repair")
                     .group(
                             "Replica placement on hosts",
@@ -305,8 +313,17 @@ public final class ClusterCommand implements Runnable {
                             description =
                                     "For hosts: leaves the groups to restore-groups, and refuses their requests until then.")
                     boolean withoutGroups,
+            @Option(
+                            names = "--rehearsal",
+                            description =
+                                    "Tests a backup: the cluster runs no tasks and takes no scheduled backups until `cluster effects --release`.")
+                    boolean rehearsal,
             @Mixin ResumePublishingOptions options) {
         return CliSubcommandBody.run(spec, () -> {
+            if (rehearsal && options.publishes()) {
+                throw new IllegalArgumentException(
+                        "--rehearsal: must not be given with --publish, because a rehearsal publishes no events");
+            }
             if (withoutGroups && (options.publishes() || options.revisions() == StoreRevisions.SMALL)) {
                 throw new IllegalArgumentException(
                         "--without-groups: give --publish and --small-revisions to restore-groups instead");
@@ -314,6 +331,7 @@ public final class ClusterCommand implements Runnable {
             LastSurvivingEventPrinter events =
                     new LastSurvivingEventPrinter(spec.commandLine().getOut(), options.publishes());
             FailedRestoreCleanup undo = new FailedRestoreCleanup(directory);
+            boolean mayHaveTasks = withoutGroups;
             BackupFileReader in = new BackupFileReader(file);
             try (in) {
                 if (withoutGroups) {
@@ -321,17 +339,25 @@ public final class ClusterCommand implements Runnable {
                         throw new CommandFailedException(
                                 "--without-groups: " + in.name() + " is not a backup of hosts");
                     }
-                    StoppedHost.restoreWithoutGroups(directory, in);
+                    if (rehearsal) {
+                        StoppedHost.rehearseWithoutGroups(directory, in);
+                    } else {
+                        StoppedHost.restoreWithoutGroups(directory, in);
+                    }
                 } else if (in.isOfHosts()) {
                     StoppedHost.Source backup = StoppedHost.Source.host(in).onLastEvent(events);
+                    backup = rehearsal ? backup.rehearsal() : backup;
                     StoppedHost.restore(
                             directory, options.revisions(), options.publishes() ? backup.publishing() : backup);
+                    mayHaveTasks = events.hasPrinted();
                 } else {
                     StoppedMember.restore(in, directory, options.revisions());
                     try (StoppedMember restored = StoppedMember.open(directory)) {
                         restored.lastEvent().ifPresent(events);
                         if (options.publishes()) {
                             restored.releasePublishers();
+                        } else if (rehearsal) {
+                            restored.beginRehearsal();
                         }
                     }
                 }
@@ -340,6 +366,18 @@ public final class ClusterCommand implements Runnable {
                     undo.run();
                 }
                 throw in.failure(e);
+            }
+            if (rehearsal) {
+                spec.commandLine()
+                        .getOut()
+                        .println(
+                                "this cluster is a rehearsal: it runs no tasks and takes no scheduled backups until `cluster effects --release`");
+            } else if (mayHaveTasks) {
+                spec.commandLine()
+                        .getOut()
+                        .println(
+                                "warning: the tasks of any restored entities will run, and may repeat payments or other external calls."
+                                        + " To test a backup, restore it with --rehearsal instead");
             }
             spec.commandLine()
                     .getOut()

@@ -37,7 +37,7 @@ final class EffectsCommand extends MembershipCommands.Operation {
     @Option(
             names = "--release",
             description =
-                    "Lets a cluster that was restored or recovered publish its events, and a copy run its timers and messages too.")
+                    "Lets a cluster that was restored or recovered publish its events, and a copy run its timers and messages too. Also ends a rehearsal.")
     private boolean release;
 
     @Option(
@@ -95,6 +95,7 @@ final class EffectsCommand extends MembershipCommands.Operation {
             // findings. Ignore a failed search, because the rest of the status is still useful.
             hosts.gaps().handle((report, failure) -> report).join();
         }
+        reportOrEndRehearsal(client.effects(), out);
         return groups.forEach(
                 cluster,
                 out,
@@ -102,6 +103,24 @@ final class EffectsCommand extends MembershipCommands.Operation {
                         hosts.effects(group),
                         last,
                         line -> out.println(GroupStatusFormatter.visible(group + ": " + line))));
+    }
+
+    /** Ends a rehearsal before the groups are released, so that a group that is created meanwhile is not held. */
+    private void reportOrEndRehearsal(EffectsControl hosts, PrintWriter out) {
+        // Tolerate a failure, because groups can work while the hosts have no majority.
+        EffectsStatus status = hosts.status().exceptionally(failure -> null).join();
+        boolean ends = release && !groups.isGiven();
+        if (status == null) {
+            if (ends) {
+                out.println(
+                        "warning: the leader of the hosts did not respond; if this cluster is a rehearsal, retry this command");
+            }
+        } else if (status.publishersHeld() && ends) {
+            ClusterConnectionOptions.await(hosts.releasePublishers());
+            out.println("the rehearsal has ended");
+        } else if (status.publishersHeld()) {
+            out.println("this cluster is a rehearsal: tasks and scheduled backups wait for --release");
+        }
     }
 
     private int acceptAllGaps(ClusterClient client, PrintWriter out) throws IOException {

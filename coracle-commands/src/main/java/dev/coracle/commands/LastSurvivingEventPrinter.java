@@ -11,6 +11,7 @@ import java.util.function.Consumer;
 final class LastSurvivingEventPrinter implements Consumer<LastEvent> {
     private final PrintWriter out;
     private boolean owesAdvice;
+    private boolean printed;
 
     LastSurvivingEventPrinter(PrintWriter out, boolean publishes) {
         this.out = out;
@@ -25,5 +26,10 @@ final class LastSurvivingEventPrinter implements Consumer<LastEvent> {
                     "no events are published until you run `cluster effects --release`; first compare their receivers with this:");
         }
         out.println(last);
+        printed = true;
+    }
+
+    synchronized boolean hasPrinted() {
+        return printed;
     }
 }

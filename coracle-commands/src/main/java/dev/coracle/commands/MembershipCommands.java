@@ -15,6 +15,7 @@ import dev.coracle.SnapshotTransfer;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
@@ -73,12 +74,20 @@ final class MembershipCommands {
 
         @Override
         int run(ClusterClient client, PrintWriter out) throws IOException {
+            CompletableFuture<Optional<Instant>> lastBackup =
+                    client.lastBackup().exceptionally(failure -> Optional.empty());
             List<MemberReport> reports = ClusterConnectionOptions.await(client.status());
             List<String> problems = MemberReport.problems(reports);
             if (json) {
-                out.println(toJson(reports, problems));
+                out.println(toJson(reports, problems, lastBackup.join()));
             } else {
                 print(reports, problems, out);
+                lastBackup
+                        .join()
+                        .ifPresent(time -> out.printf(
+                                "%nlast backup: %s ago%n",
+                                ClusterStatusFormatter.duration(Duration.ofMillis(
+                                        Math.max(0, System.currentTimeMillis() - time.toEpochMilli())))));
                 reports.stream()
                         .flatMap(report -> report.advice().stream())
                         .distinct()
@@ -120,8 +129,9 @@ final class MembershipCommands {
         }
     }
 
-    private static String toJson(List<MemberReport> reports, List<String> problems) {
+    private static String toJson(List<MemberReport> reports, List<String> problems, Optional<Instant> lastBackup) {
         ObjectNode json = new ObjectMapper().createObjectNode();
+        lastBackup.ifPresent(time -> json.put("lastBackup", time.toString()));
         ArrayNode members = json.putArray("members");
         for (MemberReport report : reports) {
             ObjectNode member = describe(report.member(), members.addObject());

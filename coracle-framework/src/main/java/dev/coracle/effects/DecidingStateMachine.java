@@ -227,6 +227,14 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
         boolean isHeld();
 
         /**
+         * Returns true if the state machine must not call external systems, because the cluster was restored as a
+         * rehearsal and an operator has not yet called {@link EffectsControl#releasePublishers}.
+         */
+        default boolean isRehearsal() {
+            return false;
+        }
+
+        /**
          * Returns the free space, in bytes, in the group's outbox, which holds events and messages until they are
          * delivered. Returns 0 if the outbox is full.
          *

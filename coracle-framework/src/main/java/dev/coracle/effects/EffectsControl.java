@@ -42,6 +42,9 @@ public interface EffectsControl {
      * recovered. If the group was restored under another name, Coracle also suspends its timers and messages, and this
      * method resumes those too. Has no effect if nothing is suspended.
      *
+     * <p>In a {@linkplain dev.coracle.StoppedHost.Source#rehearsal rehearsal}, this method also lets the group's tasks
+     * run. Called on a whole cluster rather than on a hosted group, it ends the rehearsal.
+     *
      * @return a future that completes when publishing has been enabled
      */
     CompletableFuture<@Nullable Void> releasePublishers();

@@ -2,6 +2,7 @@ package dev.coracle.metrics;
 
 import dev.coracle.MemberReport;
 import dev.coracle.SnapshotTransfer;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -28,6 +29,7 @@ final class ClusterStatusJson {
             List<MemberReport> reports,
             LoadAndEventHistory history,
             String store,
+            @Nullable Duration backupAge,
             @Nullable HostClusterHealth hosts) {
         ClusterHealth health = new ClusterHealth(reports, hosts != null);
         LoadAndEventHistory.Load load = history.load();
@@ -46,6 +48,7 @@ final class ClusterStatusJson {
                 + ",\"problems\":" + array(MemberReport.problems(reports), ClusterStatusJson::quoted)
                 + ",\"advice\":" + array(advice, ClusterStatusJson::quoted)
                 + ",\"transfers\":" + array(transfers, ClusterStatusJson::transfer)
+                + ",\"backupAgeSeconds\":" + (backupAge == null ? "null" : Math.max(0, backupAge.toSeconds()))
                 + ",\"store\":" + store
                 + ",\"groups\":" + (hosts == null ? "null" : GroupStatusJson.of(hosts.own))
                 + ",\"grid\":" + (hosts == null ? "null" : ReplicaGridJson.of(hosts))

@@ -26,6 +26,7 @@ record MonitoredMemberOrHost(
         Supplier<CompletableFuture<List<MemberReport>>> reports,
         Supplier<CompletableFuture<StopReason>> stopped,
         Supplier<Optional<Instant>> certificateExpiry,
+        Supplier<Optional<Instant>> lastBackup,
         IntSupplier applicationVersion) {
     static MonitoredMemberOrHost of(Raft<?, ?, ?> raft) {
         return new MonitoredMemberOrHost(
@@ -36,6 +37,7 @@ record MonitoredMemberOrHost(
                 raft::reports,
                 raft::stopped,
                 raft::certificateExpiry,
+                raft::lastBackup,
                 raft::applicationVersion);
     }
 
@@ -48,6 +50,7 @@ record MonitoredMemberOrHost(
                 host::reports,
                 host::stopped,
                 host::certificateExpiry,
+                host::lastBackup,
                 host::applicationVersion);
     }
 

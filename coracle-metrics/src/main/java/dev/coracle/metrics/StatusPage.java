@@ -11,6 +11,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -234,6 +236,10 @@ public final class StatusPage {
                         reports,
                         observer.history,
                         figures,
+                        member.lastBackup()
+                                .get()
+                                .map(time -> Duration.between(time, Instant.now()))
+                                .orElse(null),
                         hosts));
     }
 

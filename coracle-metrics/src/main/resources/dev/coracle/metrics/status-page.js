@@ -118,6 +118,7 @@ function render() {
 
   setRows(find('#advice'), '#problem', data.advice ?? [], (_, i) => i, setValue);
   setText(find('#cluster'), data.cluster);
+  setText(find('#backup'), data.backupAgeSeconds == null ? 'No known backup' : `Last backup ${duration(data.backupAgeSeconds)} ago`);
   setText(find('#age'), `As seen by node ${data.self}, ${duration((Date.now() - dataTime) / 1000)} ago`);
   find('main').hidden = false;
   find('main').classList.toggle('stale', Boolean(stale));

@@ -89,6 +89,7 @@ class ClusterHealthTest {
                         List.of(report(1, "sends"), report(2, "ok")),
                         new LoadAndEventHistory(),
                         "null",
+                        null,
                         null))
                 .contains("\"transfers\":[{\"receiver\":\"2\",\"sentBytes\":30,\"totalBytes\":80}]");
     }

@@ -31,7 +31,14 @@ enum ConfigurableRaftGroup {
      * {@code coracle.data-directory} for {@code dataDirectory}.
      */
     String nameOf(String setting) {
-        return prefix + '.' + setting.replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT);
+        if (setting.equals("backupTarget")) {
+            return "the BackupTarget bean of " + prefix;
+        }
+        return prefix
+                + '.'
+                + setting.replaceAll("([A-Z])", "-$1")
+                        .replaceFirst("^backup-", "backup.")
+                        .toLowerCase(Locale.ROOT);
     }
 
     /**

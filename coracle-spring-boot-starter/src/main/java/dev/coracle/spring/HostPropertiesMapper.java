@@ -44,6 +44,7 @@ final class HostPropertiesMapper {
         set(given.applicationVersion(), builder::applicationVersion);
         set(given.skipEntry(), entries -> entries.forEach(builder::skipEntry));
         set(given.clusterName(), builder::clusterName);
+        given.applyBackup(builder::backupEvery, builder::backupDirectory, builder::backupKeep);
         set(given.requestTimeout(), builder::requestTimeout);
         set(given.tickInterval(), builder::tickInterval);
         set(given.electionTicks(), builder::electionTicks);

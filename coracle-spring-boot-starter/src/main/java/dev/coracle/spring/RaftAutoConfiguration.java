@@ -1,5 +1,6 @@
 package dev.coracle.spring;
 
+import dev.coracle.BackupTarget;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.RaftListener;
@@ -74,6 +75,7 @@ public class RaftAutoConfiguration {
                     Raft.builder((StateMachine<Object, Object>) machine, codecs.commands(), codecs.results());
             properties.applyTo(builder, ConfigurableRaftGroup.APPLICATION);
             builder.addsNoEffects(codecs.addsNoEffects());
+            beans.getBeanProvider(BackupTarget.class).ifAvailable(builder::backupTarget);
             SslBundleConfigurer.secure(builder, ConfigurableRaftGroup.APPLICATION, properties, bundles::getObject);
             RaftProperties.set(
                     codecs.versionsOfMember(properties), versions -> builder.commandVersion(versions::neededBy));

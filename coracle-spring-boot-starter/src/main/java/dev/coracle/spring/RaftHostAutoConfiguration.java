@@ -1,5 +1,6 @@
 package dev.coracle.spring;
 
+import dev.coracle.BackupTarget;
 import dev.coracle.GroupType;
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
@@ -76,6 +77,7 @@ public class RaftHostAutoConfiguration {
             ObjectProvider<SslBundles> bundles,
             ObjectProvider<StorageObserver> observer,
             ObjectProvider<RequestObserver> requestObserver,
+            ObjectProvider<BackupTarget> backupTarget,
             ObjectProvider<PublisherBean<?>> publishers,
             PublisherLifecycleGuard gate,
             ObjectProvider<HostMetricsObserverHolder> metrics,
@@ -88,6 +90,7 @@ public class RaftHostAutoConfiguration {
             SslBundleConfigurer.secure(builder, properties, bundles::getObject);
             observer.ifUnique(builder::storageObserver);
             requestObserver.ifUnique(builder::requestObserver);
+            backupTarget.ifAvailable(builder::backupTarget);
             metrics.ifUnique(bean -> bean.observe(builder));
             publishers.orderedStream().forEach(bean -> addPublisher(builder, bean, gate));
             machine.ifAvailable(group -> builder.group(

@@ -82,6 +82,7 @@ import org.springframework.util.unit.DataSize;
  *     the error message. No data is converted.
  * @param skipEntry Log entries to skip because they stop the state machine, as CLUSTER:INDEX from the error message.
  *     Must be the same on all members.
+ * @param backup Scheduled backups of the whole cluster.
  * @param certificateRoles Whether to restrict each peer to the role in its certificate: member, client or
  *     administrator.
  * @param tlsFile The TLS file that all members and clients share, as written by "coracle tls init".
@@ -131,6 +132,7 @@ record RaftProperties(
         @Nullable Duration keepKeys,
         @Nullable String acceptCodecShape,
         @Nullable List<String> skipEntry,
+        @Nullable Backup backup,
         @DefaultValue("false") boolean certificateRoles,
         @Nullable Path tlsFile,
         @Nullable Ssl ssl,
@@ -145,6 +147,28 @@ record RaftProperties(
      */
     record Ssl(@Nullable String bundle) {
         static final String BUNDLE = "ssl.bundle";
+    }
+
+    /**
+     * The properties of scheduled backups.
+     *
+     * @param every Interval between backups, such as 24h. By default, no backups are scheduled.
+     * @param directory Existing directory for the backups, on storage that all members share. A BackupTarget bean
+     *     replaces it.
+     * @param keep Number of backups to keep. Default 7.
+     */
+    record Backup(
+            @Nullable Duration every,
+            @Nullable Path directory,
+            @Nullable Integer keep) {}
+
+    /** Applies the backup properties, unless a test has overridden a production configuration to run in memory. */
+    void applyBackup(Consumer<Duration> every, Consumer<Path> directory, Consumer<Integer> keep) {
+        if (backup != null && !(inMemory && dataDirectory != null)) {
+            set(backup.every(), every);
+            set(backup.directory(), directory);
+            set(backup.keep(), keep);
+        }
     }
 
     /**
@@ -226,6 +250,7 @@ record RaftProperties(
         set(snapshotBytes, size -> builder.snapshotBytes(size.toBytes()));
         set(snapshotInterval, builder::snapshotInterval);
         set(catchUpEntries, builder::catchUpEntries);
+        applyBackup(builder::backupEvery, builder::backupDirectory, builder::backupKeep);
         set(maxSnapshotTransfers, builder::maxSnapshotTransfers);
         set(snapshotBytesPerSecond, size -> builder.snapshotBytesPerSecond(size.toBytes()));
         set(segmentBytes, size -> builder.segmentBytes(toInt(group.nameOf("segmentBytes"), size)));

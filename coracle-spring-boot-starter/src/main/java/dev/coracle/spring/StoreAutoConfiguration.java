@@ -1,5 +1,6 @@
 package dev.coracle.spring;
 
+import dev.coracle.BackupTarget;
 import dev.coracle.RaftHost;
 import dev.coracle.RequestObserver;
 import dev.coracle.StartException;
@@ -106,6 +107,7 @@ public class StoreAutoConfiguration {
                 Store store = builder.start(member -> {
                     member.applicationRunning(false);
                     properties.applyTo(member, ConfigurableRaftGroup.STORE);
+                    beans.getBeanProvider(BackupTarget.class).ifAvailable(member::backupTarget);
                     beans.getBeanProvider(RequestObserver.class).ifUnique(member::requestObserver);
                     SslBundleConfigurer.secure(member, ConfigurableRaftGroup.STORE, properties, bundles::getObject);
                     observer.ifAvailable(present -> present.observe(member));

@@ -345,5 +345,10 @@ public enum Invariant {
      * A process whose application is starting or stopping remains a leader only if no voter's application is running.
      * Every group has a leader even if no application is running.
      */
-    RUNNING_APPLICATIONS_LEAD
+    RUNNING_APPLICATIONS_LEAD,
+    /**
+     * A cluster stores one complete backup per interval. It reports a backup only after storing it, and
+     * deletes only its own surplus backups.
+     */
+    SCHEDULED_BACKUPS
 }

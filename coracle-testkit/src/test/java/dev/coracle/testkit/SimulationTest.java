@@ -95,6 +95,8 @@ class SimulationTest {
         List<String> calls = PublicCalls.of(Raft.class, RaftClient.class, ClientSession.class, ClusterClient.class);
         Set<String> covered = new TreeSet<>(sum.calls());
         REASONS.values().forEach(covered::addAll);
+        // BackupScheduleSimulationTest makes this call.
+        covered.add("ClusterClient.lastBackup/0");
         // Some calls are rare, and any change of timing changes the seeds that make them.
         for (long seed = SEEDS + 1; seed <= SEEDS + 100 && !covered.containsAll(calls); seed++) {
             System.out.println("SimulationTest: seed " + seed);

@@ -30,7 +30,7 @@ import java.util.zip.CRC32C;
  */
 public record HostBackupHeader(List<GroupDeclaration> declarations, List<String> groups) {
     /** The magic number that starts a backup of several groups, which is "CoraHost" in ASCII. */
-    static final long MAGIC = 0x43_6f_72_61_48_6f_73_74L;
+    public static final long MAGIC = 0x43_6f_72_61_48_6f_73_74L;
 
     /**
      * The advice that is added to the error message when one group cannot be backed up. It explains how to back up only

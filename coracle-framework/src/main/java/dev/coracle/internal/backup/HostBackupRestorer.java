@@ -72,6 +72,7 @@ public final class HostBackupRestorer {
     private final Map<String, InputStream> streams = new LinkedHashMap<>();
 
     private final Map<String, Options> options = new HashMap<>();
+    private boolean rehearsal;
 
     /**
      * The options for restoring the groups in one backup.
@@ -84,6 +85,11 @@ public final class HostBackupRestorer {
     public HostBackupRestorer(World world, StoreRevisions revisions) {
         this.world = world;
         this.revisions = revisions;
+    }
+
+    /** Makes the restored cluster a rehearsal. */
+    public void rehearse() {
+        rehearsal = true;
     }
 
     /** Reads the {@link HostBackupHeader} of a backup of several groups, and adds those groups to this restore. */
@@ -141,10 +147,12 @@ public final class HostBackupRestorer {
             throw refused(refusal);
         }
 
+        long clusterId = ClusterIds.restored(world.random().nextLong());
         List<Runnable> reports = new ArrayList<>();
         try (DataDirectory directory = DataDirectory.openForHost(world.disk(), path)) {
             directory.beginRestore();
-            CompatibilityVersion required = CompatibilityVersion.ofHosts(false);
+            CompatibilityVersion required =
+                    rehearsal ? CompatibilityVersion.LEVEL_10 : CompatibilityVersion.ofHosts(false);
             try (HostStorage files = openFiles(path)) {
                 LogStore root = files.openLog(HostStorage.ROOT);
                 Writer writer = new Writer(world, path, files, root.housekeeping(), id, revisions);
@@ -170,11 +178,23 @@ public final class HostBackupRestorer {
                 Bytes details =
                         ConfChangeContextCodec.encode(new MemberTable.Details(origin.address(), origin.incarnation()));
                 EntryId last = writer.found(root, new EntryId(0, 0), origin, details, required);
+                if (rehearsal) {
+                    // This entry precedes the groups, so that no host starts a replica without knowing of the
+                    // rehearsal.
+                    last = new EntryId(last.term(), last.index() + 1);
+                    writer.commit(
+                            root,
+                            new Entry(
+                                    last.term(),
+                                    last.index(),
+                                    EntryType.NORMAL,
+                                    new EntryEnvelope.Rehearsal(clusterId).encode()));
+                }
                 byte[] command = EntryEnvelope.wrap(GroupCatalogueCommand.CODEC.encode(declare));
                 writer.commit(root, new Entry(last.term(), last.index() + 1, EntryType.NORMAL, command));
                 root.syncCommit();
             }
-            finish(directory, origin, id, required);
+            finish(directory, origin, id, clusterId, required);
         }
         reports.forEach(Runnable::run);
     }
@@ -193,15 +213,25 @@ public final class HostBackupRestorer {
             heads.add(reader.head());
         }
         BackupHeader origin = heads.get(0);
+        long clusterId = ClusterIds.restored(world.random().nextLong());
         long id = Math.max(1, ReplicaMetadata.hostOf(origin.id()));
         try (DataDirectory directory = DataDirectory.openForHost(world.disk(), path)) {
             directory.beginRestore();
             try (HostStorage files = openFiles(path)) {
                 LogStore root = files.openLog(HostStorage.ROOT);
                 new Writer(world, path, files, root.housekeeping(), id, revisions)
-                        .foundRoot(root, origin, GroupCatalogueState.awaiting(id, declarations.keySet()));
+                        .foundRoot(
+                                root,
+                                origin,
+                                GroupCatalogueState.awaiting(id, declarations.keySet()),
+                                rehearsal ? clusterId : 0);
             }
-            finish(directory, origin, id, CompatibilityVersion.PLACEMENT);
+            finish(
+                    directory,
+                    origin,
+                    id,
+                    clusterId,
+                    rehearsal ? CompatibilityVersion.LEVEL_10 : CompatibilityVersion.PLACEMENT);
         }
     }
 
@@ -212,9 +242,9 @@ public final class HostBackupRestorer {
                 SharedLogOptions.of(WalOptions.DEFAULTS, world.threads().heap().maxBytes()));
     }
 
-    private void finish(DataDirectory directory, BackupHeader origin, long id, CompatibilityVersion required)
+    private void finish(
+            DataDirectory directory, BackupHeader origin, long id, long clusterId, CompatibilityVersion required)
             throws StorageException {
-        long clusterId = ClusterIds.restored(world.random().nextLong());
         directory.setAwaitsVote(false);
         directory.setFounder(false);
         directory.setClusterFile(RestoredLogSummary.clusterFile(
@@ -230,6 +260,9 @@ public final class HostBackupRestorer {
 
     private void requireComplete() throws StartException {
         requireGroups();
+        if (rehearsal && options.values().stream().anyMatch(Options::publishes)) {
+            throw refused("a rehearsal publishes no events: use either rehearsal() or publishing()");
+        }
         if (streams.size() > GroupCatalogueState.MAX_REPLICAS) {
             throw refused(
                     "the backups hold " + streams.size() + " groups, and one host runs at most "
@@ -289,13 +322,16 @@ public final class HostBackupRestorer {
          * Initializes the log of the cluster's metadata group (the root group) with a snapshot that contains the given
          * list of groups.
          */
-        void foundRoot(LogStore root, BackupHeader origin, GroupCatalogueState catalogue)
+        void foundRoot(LogStore root, BackupHeader origin, GroupCatalogueState catalogue, long rehearsal)
                 throws IOException, StorageException {
             MemberTable.Details details = new MemberTable.Details(origin.address(), origin.incarnation());
             SortedMap<Long, MemberTable.Details> members = MemberIds.byId();
             members.put(id, details);
             MemberTable table =
                     new MemberTable(members, MemberIds.sorted(List.of()), id + 1, CompatibilityVersion.PLACEMENT);
+            if (rehearsal != 0) {
+                table = table.withRehearsal(rehearsal);
+            }
             SnapshotMetadata snapshot = new SnapshotMetadata(1, 1, ConfState.ofVoters(id));
             makeRoom(root, 0);
             RestoredLogSummary.Snapshots.of(files.snapshotFiles(HostStorage.ROOT), root)
@@ -303,7 +339,7 @@ public final class HostBackupRestorer {
                             snapshot,
                             new SnapshotHeader(table, ClientSessionTable.none(), null),
                             new ByteArrayInputStream(catalogue.encode()));
-            found(root, snapshot.id(), origin, ConfChangeContextCodec.encode(details), CompatibilityVersion.PLACEMENT);
+            found(root, snapshot.id(), origin, ConfChangeContextCodec.encode(details), table.required());
             root.syncCommit();
         }
 

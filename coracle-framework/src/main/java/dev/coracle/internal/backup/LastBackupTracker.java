@@ -27,9 +27,19 @@ public interface LastBackupTracker {
      */
     void completed(Runnable next);
 
-    /** Flushes a finished backup. Returns false if the stream has failed without throwing, as {@code System.out} does. */
+    /** Records a backup that was found in storage, unless a later one is known. */
+    void completedAt(Instant time);
+
+    /**
+     * Flushes a finished backup. Returns whether the caller should record its time. That is not so if the stream has
+     * failed without throwing, as {@code System.out} does, or if a scheduled backup's target has yet to store it.
+     */
     static boolean flush(OutputStream out) throws IOException {
         out.flush();
+        if (out instanceof ScheduledBackupStream scheduled) {
+            scheduled.complete = true;
+            return false;
+        }
         return !(out instanceof PrintStream printed && printed.checkError());
     }
 

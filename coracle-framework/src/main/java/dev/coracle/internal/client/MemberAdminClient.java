@@ -38,9 +38,11 @@ import dev.coracle.transport.grpc.CallException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -113,6 +115,28 @@ public final class MemberAdminClient {
 
     public CompletableFuture<List<MemberReport>> status() {
         return run(timeout, () -> find().thenCompose(this::reports));
+    }
+
+    /** Returns the latest backup time that any responding member knows. */
+    public CompletableFuture<Optional<Instant>> lastBackup() {
+        Duration limit = Collections.min(List.of(MemberStatusRpc.TIMEOUT, timeout.dividedBy(2)));
+        return run(
+                timeout,
+                () -> find().thenCompose(found -> found.list().members().stream()
+                                .map(member -> call(
+                                                found.clusterId(),
+                                                member.address(),
+                                                CallKind.LAST_BACKUP,
+                                                new byte[Long.BYTES],
+                                                limit)
+                                        .thenApply(RpcClientUtils.decoding(
+                                                member.address(), reply -> new ByteReader(reply).int64("timeMillis")))
+                                        .exceptionally(unavailable -> 0L))
+                                .reduce(
+                                        CompletableFuture.completedFuture(0L),
+                                        (one, other) -> one.thenCombine(other, Math::max)))
+                        .thenApply(
+                                millis -> millis == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(millis))));
     }
 
     /**

@@ -104,7 +104,15 @@ public final class EffectComponents implements AutoCloseable {
         RequiredVersionProposer version = new RequiredVersionProposer(
                 state, settings, logged, context.versions(), gate, proposals, resources.timer, worker);
         EffectEnablementPolicy beginPolicy = new EffectEnablementPolicy(
-                rules, settings, identity, proposals, resources.timer, gate, context.versions(), version);
+                rules,
+                settings,
+                identity,
+                proposals,
+                resources.timer,
+                gate,
+                context.versions(),
+                version,
+                context::isRehearsal);
         addresses =
                 new MessageRecipientIdRecorder(state, context.recipients(), proposals, worker, identity.clusterId());
         MessageGapTracker gaps = new MessageGapTracker(state, addresses, proposals);
@@ -138,7 +146,15 @@ public final class EffectComponents implements AutoCloseable {
                 worker);
         DecidingStateMachine<C, R> deciding = settings.deciding();
         report = new EffectStatusReporter(
-                state, limits, dispatcher, proposals, gaps, deciding, settings.group, identity.clusterId());
+                state,
+                limits,
+                dispatcher,
+                proposals,
+                gaps,
+                deciding,
+                settings.group,
+                identity.clusterId(),
+                context::isRehearsal);
         decisions = deciding == null
                 ? null
                 : new DecidingStateMachineRunner<>(

@@ -1,6 +1,7 @@
 package dev.coracle.internal.member;
 
 import dev.coracle.Caller;
+import dev.coracle.internal.backup.BackupScheduler;
 import dev.coracle.internal.backup.LastBackupTracker;
 import dev.coracle.internal.base.GroupMemberIdentity;
 import dev.coracle.internal.effects.leader.MessageRecipientLookup;
@@ -113,6 +114,14 @@ public interface ProcessWideServices {
 
     /** Returns the tracker of the last backup's time. On a host, all groups share the tracker of the whole cluster. */
     LastBackupTracker lastBackup();
+
+    /** Returns whether the cluster is a rehearsal, as of the last entry that the local root group has applied. */
+    boolean isRehearsal();
+
+    /** Returns the backup scheduler, which only a root group with a schedule has. */
+    default Optional<BackupScheduler> backupScheduler() {
+        return Optional.empty();
+    }
 
     /** Disconnects the group from the network. Called at shutdown, after the node's threads have ended. */
     void disconnect();

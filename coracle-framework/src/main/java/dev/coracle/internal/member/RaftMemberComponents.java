@@ -9,6 +9,7 @@ import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.application.ExceptionCatchingWarningSource;
 import dev.coracle.internal.application.ResettableStateMachine;
+import dev.coracle.internal.backup.BackupScheduler;
 import dev.coracle.internal.backup.BackupSource;
 import dev.coracle.internal.backup.ConsistentBackupSource;
 import dev.coracle.internal.backup.SnapshotTaker;
@@ -325,6 +326,9 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
                         () -> context.protocol().warnings(),
                         context::certificateWarnings,
                         effects::warnings,
+                        () -> context.backupScheduler()
+                                .map(BackupScheduler::warnings)
+                                .orElse(List.of()),
                         rules.detector()::warnings,
                         machineStatus::warnings),
                 context::advice,

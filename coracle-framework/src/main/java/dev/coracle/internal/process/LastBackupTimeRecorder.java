@@ -106,6 +106,11 @@ final class LastBackupTimeRecorder implements LastBackupTracker {
         soon(CompletableFuture.allOf(learn(timing.clock().timeMillis()), exchange()), next);
     }
 
+    @Override
+    public void completedAt(Instant time) {
+        var unused = CompletableFuture.allOf(learn(time.toEpochMilli()), exchange());
+    }
+
     /**
      * Handles a {@code LAST_BACKUP} call. Both the request and the response are a time in milliseconds, or 0 for none.
      * Later versions may append fields.

@@ -1,5 +1,6 @@
 package dev.coracle.internal.process;
 
+import dev.coracle.BackupTarget;
 import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.Network;
@@ -8,7 +9,9 @@ import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
+import dev.coracle.internal.backup.BackupScheduler;
 import dev.coracle.internal.backup.BackupSender;
+import dev.coracle.internal.backup.DirectoryBackupTarget;
 import dev.coracle.internal.backup.LastBackupTracker;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.GroupMemberIdentity;
@@ -79,6 +82,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.LongFunction;
@@ -113,6 +117,7 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
     private final ReachabilityProbe reachability;
     private final BackupSender backups;
     private final LastBackupTimeRecorder lastBackup;
+    private final @Nullable BackupScheduler backupScheduler;
 
     private final DeferredRaftNodeReference node;
     private final RaftMemberComponents<C, R, S> root;
@@ -257,7 +262,19 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
         backups = new BackupSender(root.backups(), world.clock(), resources.backupWorker);
         lastBackup = new LastBackupTimeRecorder(
                 directory, root.view()::members, network, resources.backupWorker, timer, timing);
+        backupScheduler = settings.backupEvery.isZero() ? null : newBackupScheduler(identity);
         root.callbacks().forbidWaitsWhen(root.replica().tracker()::isInsideApply);
+    }
+
+    private BackupScheduler newBackupScheduler(GroupMemberIdentity identity) {
+        BackupTarget target = settings.backupTarget != null
+                ? settings.backupTarget
+                : new DirectoryBackupTarget(
+                        Objects.requireNonNull(settings.backupDirectory),
+                        directory::usableBytes,
+                        DirectoryBackupTarget.RESERVED_BYTES);
+        return new BackupScheduler(
+                target, settings, identity, node, () -> membership().table(), lastBackup, timer, world);
     }
 
     private RootGroupMembershipProtocol nativeProtocol() {
@@ -570,6 +587,16 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
         @Override
         public LastBackupTracker lastBackup() {
             return lastBackup;
+        }
+
+        @Override
+        public boolean isRehearsal() {
+            return membership().table().isRehearsal(identity.clusterId());
+        }
+
+        @Override
+        public Optional<BackupScheduler> backupScheduler() {
+            return Optional.ofNullable(backupScheduler);
         }
 
         @Override

@@ -1,5 +1,6 @@
 package dev.coracle.internal.settings;
 
+import dev.coracle.BackupTarget;
 import dev.coracle.Codec;
 import dev.coracle.DiskStateMachine;
 import dev.coracle.EntryFormatter;
@@ -183,6 +184,14 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     public long snapshotBytes = 64 << 20;
     public boolean snapshotBytesGiven;
     public Duration snapshotInterval = Duration.ZERO;
+
+    /** The interval between scheduled backups, or zero for none. */
+    public Duration backupEvery = Duration.ZERO;
+
+    public @Nullable Path backupDirectory;
+    public @Nullable BackupTarget backupTarget;
+    public int backupKeep = 7;
+
     public int catchUpEntries = 5_000;
     public boolean catchUpEntriesGiven;
     public boolean olderMembers;
@@ -450,6 +459,14 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
             require(dialect != Dialect.RAFT_RS, "dialect", Dialect.RAFT_RS, rule + "the native dialect");
         }
         checkEffects();
+        if (!backupEvery.isZero()) {
+            require(
+                    backupDirectory != null || backupTarget != null,
+                    "backupEvery",
+                    backupEvery,
+                    "must be given with " + name("backupDirectory") + " or a BackupTarget");
+            require(dialect != Dialect.RAFT_RS, "backupEvery", backupEvery, "needs the native dialect");
+        }
         if (!inMemory && dataDirectory == null) {
             throw new IllegalArgumentException(name("dataDirectory") + ": is missing; set it, or set "
                     + name("inMemory") + " for a member that keeps nothing");

@@ -61,6 +61,12 @@ public final class UnusedSettingsDetector {
     /** Returns a warning for each setting of a member that has no effect. */
     public static List<String> ofMember(MemberConfiguration<?, ?, ?> member) {
         List<String> found = new ArrayList<>();
+        if (member.backupEvery.isZero() && (member.backupDirectory != null || member.backupTarget != null)) {
+            found.add(warning(
+                    member,
+                    member.backupDirectory == null ? "backupTarget" : "backupDirectory",
+                    member.name("backupEvery") + " is not set"));
+        }
         if (member.id != 0 && member.mode instanceof MemberConfiguration.Mode.Join) {
             found.add(warning(member, "id", "with " + member.name("join") + ", the cluster assigns the id"));
         }

@@ -181,6 +181,13 @@ public sealed interface EntryEnvelope {
         }
     }
 
+    /** Makes the cluster with this ID a rehearsal, or ends the rehearsal if the ID is 0. Needs level 10. */
+    record Rehearsal(long clusterId) implements EntryEnvelope {
+        public byte[] encode() {
+            return versioned(7, new ByteWriter().int64(clusterId));
+        }
+    }
+
     /**
      * An entry that raises the minimum version that every member must run. If the required level is at least 5, the
      * entry has type code 6, and contains a flag for disk-based state machines. For lower format levels, it has type
@@ -250,6 +257,7 @@ public sealed interface EntryEnvelope {
             case 3 -> new OpenSession(in.int64("nonce"));
             case 4 -> new CloseSession(new SessionId(in.int64("session"), in.int64("nonce")));
             case 5, 6 -> new RequireVersion(CompatibilityVersion.read(in));
+            case 7 -> new Rehearsal(in.int64("cluster"));
             default -> throw new MalformedException("type", unknown(type));
         };
         in.end("command");

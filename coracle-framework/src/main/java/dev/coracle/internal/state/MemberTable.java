@@ -23,18 +23,24 @@ import org.jspecify.annotations.Nullable;
  * @param removed the IDs of former members
  * @param nextId the next free ID, which is higher than every ID that was ever used or reserved
  * @param required the minimum version that every member has, and that joining nodes must have
+ * @param rehearsal the ID of the cluster that is a rehearsal, or 0 for none. A cluster that is restored from a
+ *     rehearsal's backup has another ID, so only the options of that restore decide whether it is a rehearsal.
  */
 public record MemberTable(
-        SortedMap<Long, Details> members, SortedSet<Long> removed, long nextId, CompatibilityVersion required) {
+        SortedMap<Long, Details> members,
+        SortedSet<Long> removed,
+        long nextId,
+        CompatibilityVersion required,
+        long rehearsal) {
     /** The empty member table, which is the state before the first log entry. */
     public static final MemberTable EMPTY = new MemberTable(MemberIds.byId(), ids(), 1, CompatibilityVersion.NONE);
 
     /**
      * The latest version of this table's encoding. Encoding 2 adds the minimum software version that members must have,
-     * and encoding 3 adds the flag that requires disk-based state machines. A table is always written in the oldest
-     * encoding that can represent it.
+     * encoding 3 adds the flag that requires disk-based state machines, and encoding 4 adds the rehearsal. A table is
+     * always written in the oldest encoding that can represent it.
      */
-    private static final int VERSION = 3;
+    private static final int VERSION = 4;
 
     /**
      * A member's address and data directory ID.
@@ -60,6 +66,19 @@ public record MemberTable(
         removed = Collections.unmodifiableSortedSet(removed);
     }
 
+    public MemberTable(
+            SortedMap<Long, Details> members, SortedSet<Long> removed, long nextId, CompatibilityVersion required) {
+        this(members, removed, nextId, required, 0);
+    }
+
+    public boolean isRehearsal(long clusterId) {
+        return rehearsal != 0 && rehearsal == clusterId;
+    }
+
+    public MemberTable withRehearsal(long clusterId) {
+        return new MemberTable(members, removed, nextId, required.max(CompatibilityVersion.LEVEL_10), clusterId);
+    }
+
     private static SortedSet<Long> ids() {
         return new TreeSet<>(Long::compareUnsigned);
     }
@@ -73,11 +92,11 @@ public record MemberTable(
      * Returns a copy in which {@code nextId} is incremented, which reserves the previous value for a joining member.
      */
     MemberTable withReserved() {
-        return new MemberTable(members, removed, nextId + 1, required);
+        return new MemberTable(members, removed, nextId + 1, required, rehearsal);
     }
 
     MemberTable withRequired(CompatibilityVersion version) {
-        return new MemberTable(members, removed, nextId, required.max(version));
+        return new MemberTable(members, removed, nextId, required.max(version), rehearsal);
     }
 
     /** Returns a copy with a member's details updated, or this table if the ID is not that of a member. */
@@ -89,7 +108,7 @@ public record MemberTable(
         SortedMap<Long, Details> changed = MemberIds.byId();
         changed.putAll(members);
         changed.put(id, known.updated(address, incarnation));
-        return new MemberTable(changed, removed, nextId, required);
+        return new MemberTable(changed, removed, nextId, required, rehearsal);
     }
 
     /**
@@ -111,7 +130,7 @@ public record MemberTable(
             gone.remove(id);
             next = Long.compareUnsigned(id, next) >= 0 ? id + 1 : next;
         }
-        return new MemberTable(current, gone, next, required);
+        return new MemberTable(current, gone, next, required, rehearsal);
     }
 
     /** Returns whether the table has exactly the configuration's members. */
@@ -124,12 +143,15 @@ public record MemberTable(
 
     byte[] encode() {
         ByteWriter out = new ByteWriter()
-                .int8(required.isNone() ? 1 : required.isFlagged() ? VERSION : 2)
+                .int8(rehearsal != 0 ? VERSION : required.isNone() ? 1 : required.isFlagged() ? 3 : 2)
                 .int64(nextId)
                 .int32(members.size());
         members.forEach((id, known) -> out.int64(id).text(known.address).int64(known.incarnation));
         out.ids(removed);
-        return (required.isNone() ? out : required.write(out)).toByteArray();
+        if (!required.isNone()) {
+            required.write(out);
+        }
+        return (rehearsal == 0 ? out : out.int64(rehearsal)).toByteArray();
     }
 
     static MemberTable decode(byte[] bytes) throws MalformedException {
@@ -144,7 +166,8 @@ public record MemberTable(
         }
         SortedSet<Long> removed = MemberIds.sorted(in.ids("removed"));
         CompatibilityVersion required = version == 1 ? CompatibilityVersion.NONE : CompatibilityVersion.read(in);
+        long rehearsal = version == VERSION ? in.int64("rehearsal") : 0;
         in.end("table");
-        return new MemberTable(members, removed, nextId, required);
+        return new MemberTable(members, removed, nextId, required, rehearsal);
     }
 }

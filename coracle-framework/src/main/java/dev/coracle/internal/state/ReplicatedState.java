@@ -336,6 +336,10 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
             changed(index, table.withRequired(require.version()), membership.configuration());
             return null;
         }
+        if (envelope instanceof EntryEnvelope.Rehearsal rehearsal) {
+            changed(index, table.withRehearsal(rehearsal.clusterId()), membership.configuration());
+            return null;
+        }
         if (envelope instanceof EntryEnvelope.OpenSession open) {
             return sessions.open(index, open.nonce());
         }

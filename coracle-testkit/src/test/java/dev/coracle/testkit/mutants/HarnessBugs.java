@@ -319,8 +319,8 @@ final class HarnessBugs {
                     "an id is given away twice",
                     WHO,
                     "internal/state/MemberTable.java",
-                    "return new MemberTable(members, removed, nextId + 1, required);",
-                    "return new MemberTable(members, removed, nextId, required);"),
+                    "return new MemberTable(members, removed, nextId + 1, required, rehearsal);",
+                    "return new MemberTable(members, removed, nextId, required, rehearsal);"),
             new Mutant(
                     "the id of a removed member is given to the next",
                     WHO,

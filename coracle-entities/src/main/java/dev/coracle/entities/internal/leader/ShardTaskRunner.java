@@ -152,6 +152,7 @@ public final class ShardTaskRunner {
                         && !turn.isHeld()
                         && !paused.contains(EntityAdmin.ALL_CLASSES)
                         && !paused.contains(name)
+                        && !turn.isRehearsal()
                         && !paused.contains(type.name())
                         // Start no new tasks while more tasks have finished than one log entry can record.
                         && unwritten.size() <= ShardBatchBuilder.MAX_ROUNDS;

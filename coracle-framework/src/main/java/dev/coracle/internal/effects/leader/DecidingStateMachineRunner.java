@@ -300,7 +300,7 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
     }
 
     private boolean maybePropose(Turn turn) {
-        restricted = turn.closed || turn.isHeld() || turn.roomBytes == 0 || turn.receivedTooMuch;
+        restricted = turn.closed || turn.isRehearsal() || turn.isHeld() || turn.roomBytes == 0 || turn.receivedTooMuch;
         if (restricted) {
             // The state machine's work was restricted, for example by a memory limit, so run it again after an election
             // timeout. The restriction may end without any change in this group, and nothing else would then wake the
@@ -418,6 +418,11 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
         @Override
         public boolean isHeld() {
             return conditions.report.isCopyHeld() || !handovers.isEmpty();
+        }
+
+        @Override
+        public boolean isRehearsal() {
+            return conditions.report.isRehearsing();
         }
 
         @Override

@@ -56,7 +56,8 @@ public final class EffectEnablementPolicy {
             RetryAndDeadlineScheduler timer,
             CommandVersionGate gate,
             MemberVersionProvider versions,
-            RequiredVersionProposer logVersion) {
+            RequiredVersionProposer logVersion,
+            BooleanSupplier isRehearsal) {
         this.logVersion = logVersion;
         this.state = rules.state();
         this.hasHistory = rules::hasHistory;
@@ -73,7 +74,8 @@ public final class EffectEnablementPolicy {
         EffectEnablementProposer.VersionCheck raising =
                 (deadline, reply, next) -> check.pass(deadline, reply, () -> logVersion.raiseIfNew(next));
         effects = settings.hasEffects()
-                ? new EffectEnablementProposer(state, proposals, timer, raising, member, settings.group, true)
+                ? new EffectEnablementProposer(
+                        state, proposals, timer, raising, member, settings.group, true, isRehearsal)
                 : null;
         identity = new EffectEnablementProposer(
                 state,
@@ -82,7 +84,8 @@ public final class EffectEnablementPolicy {
                 (deadline, reply, next) -> gate.pass(CompatibilityVersion.EFFECTS, deadline, reply, next),
                 member,
                 settings.group,
-                false);
+                false,
+                isRehearsal);
     }
 
     /** Returns whether the group uses or may use effects. If not, its leader never has any effects to process. */

@@ -7,6 +7,7 @@ import dev.coracle.internal.effects.state.EventSourceIdentity;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.node.Reply;
 import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +43,8 @@ final class EffectEnablementProposer {
             VersionCheck versions,
             GroupMemberIdentity identity,
             String group,
-            boolean active) {
+            boolean active,
+            BooleanSupplier isRehearsal) {
         this.state = state;
         this.proposals = proposals;
         begun = new DeferredRequestQueue(
@@ -57,7 +59,9 @@ final class EffectEnablementProposer {
                 new SplittableRandom(identity.clusterId() ^ identity.incarnation()).nextLong() | 1,
                 group,
                 active,
-                identity.clusterId());
+                // In a rehearsal, name another cluster as the publisher, so that a new group is held like a restored
+                // one.
+                isRehearsal.getAsBoolean() ? ~clusterId : clusterId);
     }
 
     boolean isApplied() {

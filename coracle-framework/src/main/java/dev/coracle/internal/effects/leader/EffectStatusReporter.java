@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +42,7 @@ public final class EffectStatusReporter {
     private final @Nullable DecidingStateMachine<?, ?> machine;
     private final String group;
     private final long clusterId;
+    private final BooleanSupplier isRehearsal;
 
     public EffectStatusReporter(
             EffectState state,
@@ -50,7 +52,9 @@ public final class EffectStatusReporter {
             MessageGapTracker gaps,
             @Nullable DecidingStateMachine<?, ?> machine,
             String group,
-            long clusterId) {
+            long clusterId,
+            BooleanSupplier isRehearsal) {
+        this.isRehearsal = isRehearsal;
         this.gaps = gaps;
         this.machine = machine;
         this.group = group;
@@ -81,7 +85,7 @@ public final class EffectStatusReporter {
                 .toList();
         return new EffectsStatus(
                 origin.active(),
-                origin.active() && origin.publishingCluster() != clusterId,
+                (origin.active() && origin.publishingCluster() != clusterId) || (group.isEmpty() && isRehearsing()),
                 backlogs,
                 counts.timers() + stored.timers(),
                 isCopyHeld() ? Duration.ZERO : overdue(counts, stored),
@@ -108,6 +112,11 @@ public final class EffectStatusReporter {
 
     boolean isCopyHeld() {
         return state.origin().isUnreleasedCopy(group, clusterId);
+    }
+
+    /** Returns whether the cluster is a rehearsal in which this group has not been released. */
+    boolean isRehearsing() {
+        return state.origin().publishingCluster() != clusterId && isRehearsal.getAsBoolean();
     }
 
     private List<Gap> gaps() {
@@ -174,6 +183,10 @@ public final class EffectStatusReporter {
         }
         if (machine != null) {
             warnings.addAll(machine.warnings());
+        }
+        if (stored.tasks() > 0 && isRehearsing()) {
+            warnings.add("tasks are waiting (" + stored.tasks()
+                    + "), because this cluster is a rehearsal; `cluster effects --release` lets them run");
         }
         if (stored.parked() > 0) {
             warnings.add("timers or messages have failed or are paused, and are parked: " + stored.parked()

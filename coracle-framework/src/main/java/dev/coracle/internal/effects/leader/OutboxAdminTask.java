@@ -2,6 +2,7 @@ package dev.coracle.internal.effects.leader;
 
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.EffectsStatus;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -9,6 +10,7 @@ import dev.coracle.internal.effects.state.PendingEffect;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.node.Reply;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -83,10 +85,19 @@ public record OutboxAdminTask(
 
     @Override
     public void perform(LeaderTaskContext local, long deadlineNanos, Reply<EffectsStatus> reply) {
-        local.withMembership(
-                deadlineNanos,
-                reply,
-                membership -> Objects.requireNonNull(control).perform(this, deadlineNanos, reply));
+        local.withMembership(deadlineNanos, reply, membership -> {
+            OutboxAdminRequestHandler handler = Objects.requireNonNull(control);
+            if (action == Action.RELEASE && membership.table().isRehearsal(handler.clusterId())) {
+                local.node()
+                        .propose(
+                                new EntryEnvelope.Rehearsal(0).encode(),
+                                deadlineNanos,
+                                ReplyCallbackFactory.<@Nullable Object>of(
+                                        ended -> handler.perform(this, deadlineNanos, reply), reply::failed));
+            } else {
+                handler.perform(this, deadlineNanos, reply);
+            }
+        });
     }
 
     @Override

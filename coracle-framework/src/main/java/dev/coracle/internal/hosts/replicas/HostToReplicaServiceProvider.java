@@ -90,6 +90,11 @@ record HostToReplicaServiceProvider(
     }
 
     @Override
+    public boolean isRehearsal() {
+        return root.isRehearsal();
+    }
+
+    @Override
     public void disconnect() {
         network.close();
     }

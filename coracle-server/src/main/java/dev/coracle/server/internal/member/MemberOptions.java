@@ -122,6 +122,25 @@ public abstract class MemberOptions {
             description = "The size of a log segment; default: 64000000.")
     private @Nullable Integer segmentBytes;
 
+    @Option(
+            names = "--backup-every",
+            paramLabel = "DURATION",
+            converter = DurationConverter.class,
+            description = "The interval between scheduled backups, such as 24h; default: no backups.")
+    private @Nullable Duration backupEvery;
+
+    @Option(
+            names = "--backup-directory",
+            paramLabel = "DIR",
+            description = "An existing directory for scheduled backups, on storage that all members share.")
+    private @Nullable Path backupDirectory;
+
+    @Option(
+            names = "--backup-keep",
+            paramLabel = "N",
+            description = "The number of scheduled backups to keep; default: 7.")
+    private @Nullable Integer backupKeep;
+
     /** The options that decide how a member with an empty data directory creates or joins a cluster. */
     private static final class Origin {
         @Option(
@@ -292,6 +311,15 @@ public abstract class MemberOptions {
         if (segmentBytes != null) {
             builder.segmentBytes(segmentBytes);
         }
+        if (backupEvery != null) {
+            builder.backupEvery(backupEvery);
+        }
+        if (backupDirectory != null) {
+            builder.backupDirectory(backupDirectory);
+        }
+        if (backupKeep != null) {
+            builder.backupKeep(backupKeep);
+        }
         skippedEntries.forEach(builder::skipEntry);
         if (ignoreCluster != null) {
             builder.ignoreCluster(ignoreCluster);
@@ -377,6 +405,9 @@ public abstract class MemberOptions {
             case "snapshotEntries" -> "--snapshot-entries";
             case "catchUpEntries" -> "--catch-up-entries";
             case "segmentBytes" -> "--segment-bytes";
+            case "backupEvery" -> "--backup-every";
+            case "backupDirectory" -> "--backup-directory";
+            case "backupKeep" -> "--backup-keep";
             case "maxEntryBytes" -> "--max-entry-bytes";
             case "requestTimeout" -> "--request-timeout";
             case "skipEntry" -> "--skip-entry";

@@ -519,6 +519,11 @@ public final class SimProcess {
         }
 
         @Override
+        public void runDetached(Runnable task) {
+            start(task);
+        }
+
+        @Override
         public Heap heap() {
             return heap;
         }

@@ -114,6 +114,11 @@ final class SimulatedThreadPools implements World.Pools {
         }
 
         @Override
+        public void runDetached(Runnable task) {
+            common.runDetached(task);
+        }
+
+        @Override
         public Executor dependents() {
             return common.dependents();
         }

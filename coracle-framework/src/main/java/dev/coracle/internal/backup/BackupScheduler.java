@@ -1,0 +1,243 @@
+package dev.coracle.internal.backup;
+
+import dev.coracle.BackupTarget;
+import dev.coracle.World;
+import dev.coracle.internal.application.ApplicationCodeInvoker;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.GroupMemberIdentity;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.request.RetryAndDeadlineScheduler;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.node.StorageException;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Takes scheduled backups while this process leads the root group. Each attempt runs on its own thread, for which
+ * neither requests nor the shutdown wait. At most one attempt runs at a time. Thread-safe.
+ */
+public final class BackupScheduler {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final long START_DELAY_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long MAX_BACKOFF_NANOS = TimeUnit.MINUTES.toNanos(15);
+    private static final long MIN_STALL_NANOS = TimeUnit.SECONDS.toNanos(15);
+    private static final long MAX_STALL_NANOS = TimeUnit.MINUTES.toNanos(10);
+    private static final long MAX_CLOCK_SKEW_MILLIS = TimeUnit.MINUTES.toMillis(1);
+
+    /** How often the cluster may fail to produce a backup without a warning, as it does during elections and moves. */
+    private static final int TOLERATED_FAILURES = 5;
+
+    /** Writes a backup of the whole cluster. */
+    public interface Source {
+        void writeTo(OutputStream out) throws IOException, StorageException;
+    }
+
+    private final BackupTarget target;
+    private final Duration interval;
+    private final int keep;
+    private final GroupMemberIdentity identity;
+    private final DeferredRaftNodeReference node;
+    private final Supplier<MemberTable> table;
+    private final LastBackupTracker tracker;
+    private final RetryAndDeadlineScheduler timer;
+    private final World world;
+
+    private volatile boolean running;
+    private volatile long progressNanos;
+    private volatile @Nullable String warning;
+
+    // The attempt owns these fields while it is running, and the timer owns them otherwise.
+    private @Nullable Instant newestTime;
+    private int failures;
+    private long retryNanos;
+
+    public BackupScheduler(
+            BackupTarget target,
+            MemberConfiguration<?, ?, ?> settings,
+            GroupMemberIdentity identity,
+            DeferredRaftNodeReference node,
+            Supplier<MemberTable> table,
+            LastBackupTracker tracker,
+            RetryAndDeadlineScheduler timer,
+            World world) {
+        this.target = target;
+        this.identity = identity;
+        this.node = node;
+        this.table = table;
+        this.tracker = tracker;
+        this.timer = timer;
+        this.world = world;
+        interval = settings.backupEvery;
+        keep = settings.backupKeep;
+        retryNanos = nanoTime();
+    }
+
+    /**
+     * Starts the schedule, which ends when the member stops.
+     *
+     * @param hasData performs a linearizable read, and returns whether there is anything to back up
+     */
+    public void start(BooleanSupplier hasData, Source source) {
+        timer.schedule(() -> poll(hasData, source), Math.min(interval.toNanos(), START_DELAY_NANOS));
+    }
+
+    private void poll(BooleanSupplier hasData, Source source) {
+        if (node.hasStopped() || timer.isClosed()) {
+            return;
+        }
+        timer.schedule(() -> poll(hasData, source), POLL_NANOS);
+        if (running) {
+            long idleNanos = nanoTime() - progressNanos;
+            long limitNanos = Math.max(MIN_STALL_NANOS, Math.min(interval.toNanos(), MAX_STALL_NANOS));
+            if (idleNanos > limitNanos && warning == null) {
+                warn(
+                        "a scheduled backup has made no progress for over " + TimeUnit.NANOSECONDS.toSeconds(limitNanos)
+                                + " s; check the backup storage",
+                        null);
+            }
+        } else if (node.leader() != node.id()) {
+            warning = null;
+            failures = 0;
+        } else if (nanoTime() - retryNanos >= 0 && isDue()) {
+            Attempt attempt = new Attempt(hasData, source);
+            progressNanos = nanoTime();
+            running = true;
+            try {
+                world.threads().runDetached(attempt);
+            } catch (OutOfMemoryError noThread) {
+                attempt.fail(noThread);
+                running = false;
+            }
+        }
+    }
+
+    /** A backup from the future does not postpone the next one, because one of the clocks is wrong. */
+    private boolean isDue() {
+        long ageMillis = newestTime == null ? Long.MAX_VALUE : world.timeMillis() - newestTime.toEpochMilli();
+        return ageMillis >= interval.toMillis() || ageMillis < -Math.min(interval.toMillis(), MAX_CLOCK_SKEW_MILLIS);
+    }
+
+    public List<String> warnings() {
+        return Stream.ofNullable(warning).toList();
+    }
+
+    private void warn(String message, @Nullable Throwable cause) {
+        if (!message.equals(warning)) {
+            LOG.warn(message, cause);
+        }
+        warning = message;
+    }
+
+    private long nanoTime() {
+        return world.clock().nanoTime();
+    }
+
+    private final class Attempt implements Runnable {
+        private final BooleanSupplier hasData;
+        private final Source source;
+        private volatile boolean clusterFailed;
+        private volatile boolean complete;
+
+        Attempt(BooleanSupplier hasData, Source source) {
+            this.hasData = hasData;
+            this.source = source;
+        }
+
+        @Override
+        public void run() {
+            try {
+                clusterFailed = true;
+                if (hasData.getAsBoolean()) {
+                    clusterFailed = false;
+                    backUpIfDue();
+                }
+                failures = 0;
+            } catch (Exception | LinkageError | AssertionError | VirtualMachineError e) {
+                fail(e);
+            } finally {
+                running = false;
+            }
+        }
+
+        private void backUpIfDue() throws IOException {
+            if (table.get().isRehearsal(identity.clusterId())) {
+                warn(
+                        "this cluster is a rehearsal, and takes no scheduled backups until `cluster effects --release`",
+                        null);
+                return;
+            }
+            ScheduledBackupListing existing = new ScheduledBackupListing(target, identity, table.get());
+            newestTime = existing.newest().map(ScheduledBackupName::time).orElse(null);
+            if (!isDue()) {
+                // The writer may have crashed before it told the other members.
+                tracker.completedAt(Objects.requireNonNull(newestTime));
+                warning = null;
+                return;
+            }
+            existing.deleteTemporaryFiles();
+            ScheduledBackupName name = existing.nextName(world.timeMillis());
+            target.store(name.toString(), this::write);
+            if (!complete) {
+                target.delete(name.toString());
+                throw new IOException("BackupTarget.store returned without having written the whole backup");
+            }
+            newestTime = name.time();
+            tracker.completed(() -> {});
+            LOG.info("stored the scheduled backup {}", name);
+            try {
+                existing.deleteAllButNewest(keep - 1);
+                warning = null;
+            } catch (IOException | RuntimeException e) {
+                warn("old backups cannot be deleted: " + ApplicationCodeInvoker.describe(e), e);
+            }
+        }
+
+        private void write(OutputStream out) throws IOException {
+            complete = false;
+            ScheduledBackupStream stream = new ScheduledBackupStream(out, this::onProgress);
+            try {
+                source.writeTo(stream);
+                complete = stream.complete;
+            } catch (StorageException | RuntimeException e) {
+                throw new IOException(e.getMessage(), e);
+            } finally {
+                clusterFailed = !complete && !stream.targetFailed;
+            }
+            if (!complete) {
+                throw new IOException("no majority of the hosts has confirmed the list of groups");
+            }
+        }
+
+        private void onProgress() {
+            if (node.hasStopped()) {
+                throw new IllegalStateException("the member has stopped");
+            }
+            progressNanos = nanoTime();
+        }
+
+        void fail(Throwable cause) {
+            long backoffNanos = TimeUnit.SECONDS.toNanos(1L << Math.min(failures++, 20));
+            retryNanos = nanoTime() + Math.min(backoffNanos, Math.min(interval.toNanos(), MAX_BACKOFF_NANOS));
+            String message =
+                    "a scheduled backup failed, and will be retried: " + ApplicationCodeInvoker.describe(cause);
+            if (node.hasStopped() || (clusterFailed && failures <= TOLERATED_FAILURES)) {
+                LOG.debug(message, cause);
+            } else {
+                warn(message, cause);
+            }
+        }
+    }
+}
