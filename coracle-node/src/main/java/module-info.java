@@ -16,8 +16,11 @@ module dev.coracle.node {
     exports dev.coracle.node.text to
             dev.coracle,
             dev.coracle.commands,
-            dev.coracle.junit,
-            dev.coracle.metrics;
+            dev.coracle.entities,
+dev.coracle.junit,
+dev.coracle.metrics,
+dev.coracle.server,
+dev.coracle.spring;
     exports dev.coracle.node.transport to
             dev.coracle,
             dev.coracle.cli,

@@ -46,7 +46,7 @@ record BenchmarkReport(
                 "%d cores, %s, %s, %s on %s%n",
                 machine.cores(), machine.jvm(), machine.system(), machine.fileSystem(), machine.device());
         if (machine.isInMemory()) {
-            out.println("NB: this file system is in memory, and an fdatasync costs nothing: choose another --data-dir");
+            out.println("Note: this file system is in memory, and an fdatasync costs nothing: choose another --data-dir");
         }
         out.println();
         out.printf(
@@ -97,7 +97,7 @@ record BenchmarkReport(
         if (row.failed() > 0 || row.leaderChanged()) {
             out.printf(
                     Locale.ROOT,
-                    "NB: %,d proposals failed%s%n",
+                    "Note: %,d proposals failed%s%n",
                     row.failed(),
                     row.leaderChanged() ? ", and the leadership changed" : "");
         }

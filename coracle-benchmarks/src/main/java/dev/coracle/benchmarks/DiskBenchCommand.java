@@ -271,7 +271,7 @@ final class DiskBenchCommand implements Callable<Integer> {
         private String answer() throws IOException {
             String line = process.inputReader().readLine();
             if (line == null) {
-                throw new IOException("the member in " + directory + " has ended");
+                throw new IOException("the member in " + directory + " has exited");
             }
             return line;
         }

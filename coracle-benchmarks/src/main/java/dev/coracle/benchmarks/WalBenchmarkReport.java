@@ -67,15 +67,14 @@ record WalBenchmarkReport(
                 seconds,
                 warmUpSeconds);
         if (machine.isInMemory()) {
-            out.println("NB: this file system is in memory, and an fdatasync costs nothing: choose another --data-dir");
+            out.println("Note: this file system is in memory, and an fdatasync costs nothing: choose another --data-dir");
         }
         out.println();
     }
 
     static void printAppendHead(PrintWriter out) {
         out.printf(
-                "Entries of %d bytes, one fdatasync a batch; in turns with a bare loop of writes and fdatasyncs; own work"
-                        + " is what the log takes without a disk%n%n",
+                "Entries of %d bytes, one fdatasync a batch; alternating with a bare loop of writes and" + " fdatasyncs; own work is what the log takes without a disk%n%n",
                 WalAppendBenchmark.ENTRY_BYTES);
         out.printf(
                 APPEND_HEAD,
@@ -130,7 +129,7 @@ record WalBenchmarkReport(
     }
 
     static void printReplayHead(PrintWriter out) {
-        out.printf("%nReplay from the page cache; in turns with reading the same files and their CRC-32C alone%n%n");
+        out.printf("%nReplay from the page cache; alternating with reading the same files and their CRC-32C alone%n%n");
         out.printf(REPLAY_HEAD, "bytes", "", "ns", "of them", "", "", "MB", "CRC-32C", "replay in", "", "");
         out.printf(
                 REPLAY_HEAD,

@@ -173,7 +173,7 @@ final class WalReplayBenchmark {
     private void replay() throws IOException {
         WalVerify.Report report = WalVerify.verify(new FileDisk(), directory, null);
         if (report.verdict() != WalVerdict.SOUND) {
-            throw new IOException("the log that was just written is not sound: " + report.lines());
+            throw new IOException("the log that was just written is not intact: " + report.lines());
         }
     }
 

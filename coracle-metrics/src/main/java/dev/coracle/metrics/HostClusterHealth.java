@@ -106,7 +106,7 @@ final class HostClusterHealth {
                     + " be created, deleted or moved, and no host can join");
         }
         reports.forEach(report -> problems.addAll(hosts.problemsOf(report)));
-        problems.removeIf(problem -> problem.contains(" is the leader according to ")
+        problems.removeIf(problem -> Phrase.DISPUTED_LEADER.isIn(problem)
                 || (!hosts.reachesMajority() && Phrase.GROUPS_SERVE_ALONE.isIn(problem)));
         if (placement != null) {
             for (String warning : placement.details().warnings()) {

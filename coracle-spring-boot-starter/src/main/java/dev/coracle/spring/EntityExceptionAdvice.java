@@ -1,5 +1,6 @@
 package dev.coracle.spring;
 
+import dev.coracle.node.text.Phrase;
 import dev.coracle.RaftException;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.Refusal;
@@ -22,7 +23,7 @@ final class EntityExceptionAdvice extends RaftExceptionAdvice {
      * The start of the error message for an entity command that hung. A hung command should get HTTP status 500 rather
      * than 409 (Conflict), and only its message distinguishes it from other refused commands.
      */
-    private static final String HUNG_CALL = "the call has hung";
+    private static final String HUNG_CALL = Phrase.HUNG_CALL.words();
 
     @Override
     ProblemDetail report(RaftException failure) {

@@ -1,5 +1,6 @@
 package dev.coracle.spring;
 
+import dev.coracle.node.text.Phrase;
 import dev.coracle.CommandRefusedException;
 import dev.coracle.RaftException;
 import dev.coracle.effects.Once;
@@ -43,9 +44,9 @@ class RaftExceptionAdvice {
      * distinguishes them.
      */
     private static final Pattern BROKEN_QUERY = Pattern.compile(
-            "the query (threw: |.*, so it is not repeated at another member)|the state machine does not support client queries");
+            String.join("|", Pattern.quote(Phrase.QUERY_THREW.words()), "the query .*" + Pattern.quote(Phrase.QUERY_NOT_RETRIED.words()), Pattern.quote(Phrase.NO_QUERIES.words())));
 
-    private static final String REUSED_KEY = "key: it was already used by another command";
+    private static final String REUSED_KEY = Phrase.REUSED_KEY.words();
 
     /**
      * The time at which each kind of failure was last logged. Logging is rate-limited, since an election fails all

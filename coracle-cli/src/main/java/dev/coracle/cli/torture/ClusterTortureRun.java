@@ -330,7 +330,7 @@ final class ClusterTortureRun implements TortureRun {
             hosts.startBank(START_TIMEOUT);
             hosts.startMoves(START_TIMEOUT);
         }
-        say("Torturing them for %s, seed %d", text(options.time), options.seed);
+        say("Injecting faults for %s, seed %d", text(options.time), options.seed);
         ProcessFaultInjector nemesis = new ProcessFaultInjector(lab, members, options.folder, text -> say("%s", text));
         List<Step> plan = options.isLying
                 ? FaultSchedule.powerCuts(options.time)
@@ -358,7 +358,7 @@ final class ClusterTortureRun implements TortureRun {
             }
         }
 
-        say("No more faults: everybody has %s to come back", text(CALM_TIMEOUT));
+        say("No more faults: the members have %s to recover", text(CALM_TIMEOUT));
         clients.stop();
         checks.add(Check.ofLoad(acknowledged, options.time));
         long calm = System.nanoTime();
@@ -428,7 +428,7 @@ final class ClusterTortureRun implements TortureRun {
         List<FaultSchedule.Move> moves = new ArrayList<>(FaultSchedule.upgrade(options.seed, options.nodes));
         upgrade.run(moves, options.time);
         if (options.withOlderMembers) {
-            say("Nobody is older now: all are started again without that option");
+            say("All members are upgraded: restarting them without that option");
             withOlderMembers[0] = false;
             List<FaultSchedule.Move> restarts = FaultSchedule.restarts(options.seed, members.size());
             upgrade.run(restarts, Duration.ZERO);
@@ -536,8 +536,8 @@ final class ClusterTortureRun implements TortureRun {
         say("  %-44s %,8d", "syncs that failed", nemesis.injectedErrors());
         say("  %-44s %,8d", "writes acknowledged", recorder.acknowledged());
         say("  %-44s %,8d", "operations done", recorder.count(Outcome.OK));
-        say("  %-44s %,8d", "operations that certainly were not", recorder.count(Outcome.FAILED));
-        say("  %-44s %,8d", "operations of which nothing is known", recorder.count(Outcome.UNKNOWN));
+        say("  %-44s %,8d", "operations that had no effect", recorder.count(Outcome.FAILED));
+        say("  %-44s %,8d", "operations with an unknown outcome", recorder.count(Outcome.UNKNOWN));
         recorder.reasons().forEach((reason, times) -> say("    %-120s %,8d", reason, times));
         say("  %-44s %8s", "longest without an acknowledged write", text(Duration.ofNanos(recorder.longestGapNanos())));
         checks.forEach(check -> out.accept(check.line()));
@@ -559,7 +559,7 @@ final class ClusterTortureRun implements TortureRun {
             if (System.nanoTime() - nextNanos >= 0) {
                 nextNanos += PROGRESS.toNanos();
                 say(
-                        "%6.1f s  %,d writes acknowledged, %,d operations done, %,d of which nothing is known",
+                        "%6.1f s  %,d writes acknowledged, %,d operations done, %,d with an unknown outcome",
                         since(beginNanos).toMillis() / 1e3,
                         recorder.acknowledged(),
                         recorder.count(Outcome.OK),

@@ -32,7 +32,7 @@ class TortureCommandTest {
         "--hosts --store, --hosts: cannot be given with --store",
         "--faults=DAMAGE, --faults: DAMAGE needs --hosts",
         "--older-members, --older-members: needs --upgrade-from",
-        "--upgrade-from=no-such.jar, --upgrade-from: no-such.jar is no file",
+        "--upgrade-from=no-such.jar, --upgrade-from: no-such.jar is not a file",
         "--upgrade-from=pom.xml --faults=KILL, cannot be given with --upgrade-from",
         "--upgrade-from=pom.xml --lying-disk, --upgrade-from: cannot be given with --lying-disk",
     })

@@ -83,7 +83,7 @@ public final class BankDemo implements Callable<Integer> {
             print("  only that call fails: %s", bank.sendBrokenHold());
             String victim = hosts.addresses().get(0);
             awaitCanStop(client, victim);
-            print("Sending transfers and holds, with repetitions, and killing a host (SIGKILL) in the middle");
+            print("Sending transfers and holds, with retries, and killing a host (SIGKILL) in the middle");
             TransferWorkload payers = bank.serve(PAYERS);
             try {
                 payers.await(REQUESTS);
@@ -94,7 +94,7 @@ public final class BankDemo implements Callable<Integer> {
                 deploy(hosts, client, victim);
                 payers.setPause(Duration.ZERO);
                 payers.await(REQUESTS / 2);
-                print("Taking a backup while the transfers go on");
+                print("Taking a backup while the transfers continue");
                 client.backup(backup);
                 payers.await(REQUESTS / 2);
                 payers.finish();

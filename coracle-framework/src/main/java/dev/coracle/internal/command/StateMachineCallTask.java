@@ -1,5 +1,6 @@
 package dev.coracle.internal.command;
 
+import dev.coracle.node.text.Phrase;
 import dev.coracle.Codec;
 import dev.coracle.effects.DecidingStateMachine.Mode;
 import dev.coracle.internal.base.ReplyCallbackFactory;
@@ -65,7 +66,7 @@ public record StateMachineCallTask<R extends @Nullable Object>(
         if (receiver == null) {
             reply.failed(
                     ReplyCallbackFactory.refused(
-                            "the group takes no calls, because its state machine is not a DecidingStateMachine; propose a command instead"));
+                            Phrase.NO_CALLS.words() + ", because its state machine is not a DecidingStateMachine; propose a command instead"));
         } else {
             receiver.submit(this, deadlineNanos, reply);
         }

@@ -1,5 +1,6 @@
 package dev.coracle.internal.records;
 
+import dev.coracle.node.text.Phrase;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
@@ -98,7 +99,7 @@ final class RecordEncoding extends TypeEncoding.Reference {
         boolean mayIgnoreRest = in.mayIgnoreRest;
         if (size > types.length && !mayIgnoreRest) {
             throw new LenientResultDecoder.UnknownComponentsException(type.getSimpleName() + ": the bytes have " + size
-                    + " components, and this version knows " + types.length + ": update this node");
+                    + Phrase.UNKNOWN_FIELDS.words() + types.length + ": update this node");
         }
         in.enter();
         @Nullable Object[] values = new Object[types.length];

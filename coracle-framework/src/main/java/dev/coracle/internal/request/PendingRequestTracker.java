@@ -1,5 +1,6 @@
 package dev.coracle.internal.request;
 
+import dev.coracle.node.text.Phrase;
 import dev.coracle.CommandRefusedException;
 import dev.coracle.RaftException;
 import dev.coracle.RequestObserver;
@@ -337,7 +338,7 @@ public final class PendingRequestTracker {
                     RaftException.Kind.APPLICATION,
                     RaftException.Certainty.NOT_DONE,
                     null,
-                    "the query threw: " + failure.getMessage(),
+                    Phrase.QUERY_THREW.words() + failure.getMessage(),
                     failure.thrown()));
         }
     }

@@ -1,5 +1,6 @@
 package dev.coracle.internal.status;
 
+import dev.coracle.node.text.Phrase;
 import dev.coracle.GroupCounts;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
@@ -95,7 +96,7 @@ public final class ClusterProblemReporter {
                             + " each other");
         } else if (followers.size() > 1) {
             followers.forEach(
-                    (leader, names) -> found.add(MemberIds.nameOf(leader) + " is the leader according to " + names));
+                    (leader, names) -> found.add(MemberIds.nameOf(leader) + Phrase.DISPUTED_LEADER.words() + names));
         }
     }
 

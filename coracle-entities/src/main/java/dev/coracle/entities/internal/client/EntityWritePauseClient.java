@@ -1,5 +1,6 @@
 package dev.coracle.entities.internal.client;
 
+import dev.coracle.node.text.Phrase;
 import dev.coracle.HostClient;
 import dev.coracle.PlacementStatus;
 import dev.coracle.RaftException;
@@ -165,7 +166,7 @@ public record EntityWritePauseClient(HostClient client) {
                     throw e;
                 }
             } catch (IOException e) {
-                if (!Objects.toString(e.getMessage()).contains("the group takes no calls")) {
+                if (!Phrase.NO_CALLS.isIn(e.getMessage())) {
                     throw e;
                 }
             }

@@ -1,5 +1,6 @@
 package dev.coracle.internal.effects.leader;
 
+import dev.coracle.node.text.Phrase;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.command.StateMachineCallTask;
 import dev.coracle.internal.request.PendingRequestTracker;
@@ -163,7 +164,7 @@ final class PendingLeaderCallQueue<R extends @Nullable Object> {
             Waiting<R> slow = running;
             if (slow != null) {
                 Failure hung = ReplyCallbackFactory.refused(
-                        "the call has hung the state machine of its leader, so it is not repeated at another member. Make it faster");
+                        Phrase.HUNG_CALL.words() + " the state machine of its leader, so it is not repeated at another member. Make it faster");
                 worker.schedule(
                         () -> refuse(slow, hung),
                         Math.max(0, runningSinceNanos + HANG_TIMEOUTS * timing.electionNanos() - timing.nanoTime()));

@@ -1,5 +1,6 @@
 package dev.coracle.internal.effects.state;
 
+import dev.coracle.node.text.Phrase;
 import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
 import dev.coracle.EntryInfo;
@@ -118,7 +119,7 @@ final class IdempotentCommandApplier<R extends @Nullable Object> {
         if (ByteBuffer.wrap(payload).getLong() != fingerprint) {
             return new ClientSessionTable.Outcome.Refused(
                     Failure.Kind.REFUSED_CONFIG,
-                    "key: it was already used by another command, at entry " + index
+                    Phrase.REUSED_KEY.words() + ", at entry " + index
                             + "; give each command a key of its own");
         }
         byte[] rest = Arrays.copyOfRange(payload, HEAD_BYTES, payload.length);

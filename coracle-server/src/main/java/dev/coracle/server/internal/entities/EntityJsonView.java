@@ -1,5 +1,6 @@
 package dev.coracle.server.internal.entities;
 
+import dev.coracle.node.text.Phrase;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -42,7 +43,7 @@ public final class EntityJsonView {
         String text = String.valueOf(failure.getMessage());
         EntityJsonView values = new EntityJsonView();
         values.errors.add("the tables and JSON values are missing: "
-                + (text.contains("the call cannot be decoded")
+                + (Phrase.UNDECODABLE_CALL.isIn(text)
                         ? "the shard's leader runs an earlier release of Coracle; upgrade all hosts to see them"
                         : text));
         return values;
