@@ -17,10 +17,10 @@ module dev.coracle.node {
             dev.coracle,
             dev.coracle.commands,
             dev.coracle.entities,
-dev.coracle.junit,
-dev.coracle.metrics,
-dev.coracle.server,
-dev.coracle.spring;
+            dev.coracle.junit,
+            dev.coracle.metrics,
+            dev.coracle.server,
+            dev.coracle.spring;
     exports dev.coracle.node.transport to
             dev.coracle,
             dev.coracle.cli,

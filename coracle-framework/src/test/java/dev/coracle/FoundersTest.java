@@ -151,7 +151,7 @@ class FoundersTest {
             assertThat(events).filteredOn(refused).hasSize(1);
             assertThat(events)
                     .extracting(ILoggingEvent::getFormattedMessage)
-                    .anyMatch(line -> line.contains("bootstrap listener listens on"))
+                    .noneMatch(line -> line.contains("bootstrap listener"))
                     .noneMatch(line -> line.contains("node " + Long.MAX_VALUE));
             Await.until("the first attempt is garbage", () -> {
                 System.gc();

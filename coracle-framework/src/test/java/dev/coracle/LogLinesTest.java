@@ -6,6 +6,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import dev.coracle.testsupport.Await;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -45,6 +46,27 @@ class LogLinesTest {
         CORACLE.detachAppender(heard);
         CORACLE.setAdditive(additive);
         CORACLE.setLevel(level);
+    }
+
+    @Test
+    void aStartLogsASummaryAndThenReadiness() throws Exception {
+        try (Cluster cluster = new Cluster(directory)) {
+            List<Member> listed = Cluster.listed(3);
+            cluster.startListed(listed);
+            Await.untilAsserted(
+                    () -> assertThat(messages()).containsOnlyOnce("node 2 is ready: the cluster has 3 members"));
+            String summary = "is starting as node 2 at " + listed.get(1).address()
+                    + ": cluster \"default\", 3 members, TLS off, data in ";
+            assertThat(messages())
+                    .anyMatch(text -> text.startsWith("Coracle ") && text.contains(summary))
+                    .noneMatch(text -> text.contains("listens on"));
+        }
+    }
+
+    private List<String> messages() {
+        synchronized (heard) {
+            return heard.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
+        }
     }
 
     @Test

@@ -46,7 +46,8 @@ record BenchmarkReport(
                 "%d cores, %s, %s, %s on %s%n",
                 machine.cores(), machine.jvm(), machine.system(), machine.fileSystem(), machine.device());
         if (machine.isInMemory()) {
-            out.println("Note: this file system is in memory, and an fdatasync costs nothing: choose another --data-dir");
+            out.println(
+                    "Note: this file system is in memory, and an fdatasync costs nothing: choose another --data-dir");
         }
         out.println();
         out.printf(

@@ -67,14 +67,16 @@ record WalBenchmarkReport(
                 seconds,
                 warmUpSeconds);
         if (machine.isInMemory()) {
-            out.println("Note: this file system is in memory, and an fdatasync costs nothing: choose another --data-dir");
+            out.println(
+                    "Note: this file system is in memory, and an fdatasync costs nothing: choose another --data-dir");
         }
         out.println();
     }
 
     static void printAppendHead(PrintWriter out) {
         out.printf(
-                "Entries of %d bytes, one fdatasync a batch; alternating with a bare loop of writes and" + " fdatasyncs; own work is what the log takes without a disk%n%n",
+                "Entries of %d bytes, one fdatasync a batch; alternating with a bare loop of writes and"
+                        + " fdatasyncs; own work is what the log takes without a disk%n%n",
                 WalAppendBenchmark.ENTRY_BYTES);
         out.printf(
                 APPEND_HEAD,

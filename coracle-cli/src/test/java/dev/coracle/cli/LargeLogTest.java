@@ -50,7 +50,7 @@ class LargeLogTest {
 
         assertThat(run(LargeLog.class, "read", data)).anyMatch(line -> line.startsWith("read "));
         assertThat(run(LargeLog.class, "serve", data)).anyMatch(line -> line.startsWith("applied "));
-        assertThat(run(Main.class, "wal", "verify", data)).anyMatch(line -> line.startsWith("sound: "));
+        assertThat(run(Main.class, "wal", "verify", data)).anyMatch(line -> line.startsWith("intact: "));
         assertThat(run(Main.class, "describe", "metadata", data)).anyMatch(line -> line.startsWith("ConfState"));
         // Each entry's index, type, some bytes and term.
         assertThat(run(Main.class, "describe", "logs", data)).hasSizeGreaterThan(60_000);

@@ -84,7 +84,7 @@ class LogToolsTest {
     @Test
     void verifyTellsByTextAndStatus() throws IOException {
         assertThat(run("wal", "verify", data.toString())).isZero();
-        assertThat(out.toString()).contains("sound: ", "last index 40", "committed to 39");
+        assertThat(out.toString()).contains("intact: ", "last index 40", "committed to 39");
         assertThat(run("wal", "verify", root.toString())).isEqualTo(2);
         assertThat(out.toString()).contains("not a log: ");
         Path segment = damage();
@@ -114,7 +114,7 @@ class LogToolsTest {
         assertThat(out.toString())
                 .contains(
                         "1. Restore the damaged file",
-                        "2. Give this node up",
+                        "2. Wipe this node",
                         "coracle wal repair --wipe " + data,
                         "do not wipe anything");
         assertThat(files()).isEqualTo(before);

@@ -430,9 +430,9 @@ public final class ClusterCommand implements Runnable {
             out.println("""
 
                     Take the survivor whose last entry has the highest term and, with equal terms, the highest index.
-                    All that is in its log counts from now on, also what nobody was told to be done. What was
-                    acknowledged and is not there is lost. The other members never get into the new cluster with
-                    what they have: set their directories aside, and let them join with empty ones.
+                    Every entry in its log becomes committed, even if it was never acknowledged. Acknowledged
+                    writes that are not in this log are lost. The other members cannot join the new cluster with
+                    their data: move their directories aside, and let them join with empty ones.
                     """);
             ConfirmationPrompt.require(
                     "This member permanently leaves its cluster and starts a new one.", directory, yes);

@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -25,17 +26,18 @@ final class ClusterStatusFormatter {
             List.of("NODE", "ADDRESS", "ROLE", "TERM", "LAST", "APPLIED", "BEHIND", "SNAPSHOT", "FREE", "VERSION");
 
     private static final List<String> HEAD_OF_HOSTS = List.of(
-            "HOST", "ADDRESS", "ROLE", "GROUPS", "LEADING", "LEADERLESS", "BEHIND", "STOPPED", "FREE", "VERSION");
+            "HOST", "ADDRESS", "ROLE", "REPLICAS", "LEADING", "LEADERLESS", "BEHIND", "STOPPED", "FREE", "VERSION");
 
     private ClusterStatusFormatter() {}
 
-    /** Returns the lines of the table, starting with the header. */
-    static List<String> lines(List<MemberReport> reports) {
+    /** Returns the lines of the table. {@code replicas} has the replica count of each host for which it is known. */
+    static List<String> lines(List<MemberReport> reports, Map<Long, Integer> replicas) {
         long commit = reports.stream().mapToLong(MemberReport::commit).max().orElse(0);
         List<List<String>> rows = new ArrayList<>();
         boolean hosts = areHosts(reports);
         rows.add(hosts ? HEAD_OF_HOSTS : HEAD);
-        reports.forEach(report -> rows.add(hosts && report.isAnswered() ? hostRow(report) : row(report, commit)));
+        reports.forEach(
+                report -> rows.add(hosts && report.isAnswered() ? hostRow(report, replicas) : row(report, commit)));
         return align(rows);
     }
 
@@ -49,12 +51,12 @@ final class ClusterStatusFormatter {
      * leadership. A host's own indexes and leadership belong to the internal root group, and would be mistaken for
      * those of the application's groups.
      */
-    private static List<String> hostRow(MemberReport report) {
+    private static List<String> hostRow(MemberReport report, Map<Long, Integer> replicas) {
         Member host = report.member();
         GroupCounts groups = report.groups();
         List<String> row = new ArrayList<>(List.of(Long.toUnsignedString(host.id()), host.address(), hostRole(host)));
-        for (int count :
-                List.of(groups.groups(), groups.leading(), groups.leaderless(), groups.behind(), groups.stopped())) {
+        row.add(Objects.toString(replicas.get(host.id()), "-"));
+        for (int count : List.of(groups.leading(), groups.leaderless(), groups.behind(), groups.stopped())) {
             row.add(groups.isKnown() ? String.valueOf(count) : "-");
         }
         row.add(report.usableBytes() < 0 ? "-" : bytes(report.usableBytes()));

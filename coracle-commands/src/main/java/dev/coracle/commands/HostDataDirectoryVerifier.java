@@ -68,14 +68,14 @@ final class HostDataDirectoryVerifier {
             return new WalVerify.Report(WalVerdict.DAMAGED, unreadable, lines);
         }
         if (damaged.isEmpty()) {
-            lines.add("sound: the journal, the root group and " + groups + (groups == 1 ? " group" : " groups"));
+            lines.add("intact: the journal, the root group and " + groups + (groups == 1 ? " group" : " groups"));
             return new WalVerify.Report(WalVerdict.SOUND, true, lines);
         }
         damaged.forEach((key, damage) -> lines.add(nameOf(key) + ": " + damage.text));
         boolean stops = damaged.values().stream().anyMatch(Damage::stops);
         List<String> culprits = damaged.keySet().stream().map(this::nameOf).toList();
-        lines.add((stops ? "damaged: " : "usable, but not sound: ") + String.join(", ", culprits)
-                + ". The journal and all other groups are sound");
+        lines.add((stops ? "damaged: " : "usable, but not intact: ") + String.join(", ", culprits)
+                + ". The journal and all other groups are intact");
         return new WalVerify.Report(WalVerdict.DAMAGED, !stops, lines);
     }
 

@@ -21,6 +21,7 @@ import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -81,7 +82,8 @@ final class MembershipCommands {
             if (json) {
                 out.println(toJson(reports, problems, lastBackup.join()));
             } else {
-                print(reports, problems, out);
+Optional<PlacementStatus> placement = placement(cluster, reports);
+print(reports, problems, placement, out);
                 lastBackup
                         .join()
                         .ifPresent(time -> out.printf(
@@ -92,32 +94,37 @@ final class MembershipCommands {
                         .flatMap(report -> report.advice().stream())
                         .distinct()
                         .forEach(advice -> out.println("advice: " + GroupStatusFormatter.visible(advice)));
-                if (problems.isEmpty() && ClusterStatusFormatter.areHosts(reports)) {
-                    printZoneAdvice(out);
+                if (problems.isEmpty() && placement.isPresent()) {
+                    placement
+                            .get()
+                            .details()
+                            .warnings()
+                            .forEach(advice -> out.println("advice: " + GroupStatusFormatter.visible(advice)));
                 }
             }
             return problems.isEmpty() ? 0 : 1;
         }
+    }
 
-        /**
-         * Prints warnings about how replicas are spread over availability zones. These warnings are only advice, so
-         * they do not affect the exit status.
-         */
-        private void printZoneAdvice(PrintWriter out) throws IOException {
-            try (HostClient hosts = cluster.openHosts()) {
-                ClusterConnectionOptions.await(hosts.placement())
-                        .details()
-                        .warnings()
-                        .forEach(advice -> out.println("advice: " + GroupStatusFormatter.visible(advice)));
-            } catch (CommandFailedException unknown) {
-                // Ignore the failure and print no advice, because hosts with an older version do not support the
-                // placement request.
-            }
+    /** Returns the placement, unless the members are not hosts, are too old for the request, or do not respond. */
+    private static Optional<PlacementStatus> placement(ClusterConnectionOptions cluster, List<MemberReport> reports)
+            throws IOException {
+        if (!ClusterStatusFormatter.areHosts(reports)) {
+            return Optional.empty();
+        }
+        try (HostClient hosts = cluster.openHosts()) {
+            return Optional.of(ClusterConnectionOptions.await(hosts.placement()));
+        } catch (CommandFailedException unavailable) {
+            return Optional.empty();
         }
     }
 
-    private static void print(List<MemberReport> reports, List<String> problems, PrintWriter out) {
-        ClusterStatusFormatter.lines(reports).forEach(out::println);
+    private static void print(
+            List<MemberReport> reports, List<String> problems, Optional<PlacementStatus> placement, PrintWriter out) {
+        Map<Long, Integer> replicas = placement.stream()
+                .flatMap(status -> status.hosts().stream())
+                .collect(Collectors.toMap(PlacementStatus.Host::id, PlacementStatus.Host::replicas));
+        ClusterStatusFormatter.lines(reports, replicas).forEach(out::println);
         List<String> hint =
                 ClusterStatusFormatter.areHosts(reports) ? List.of("`cluster groups` lists the groups") : List.of();
         for (List<String> paragraph : List.of(
@@ -196,7 +203,7 @@ final class MembershipCommands {
         private int times = Integer.MAX_VALUE;
 
         @Override
-        int run(ClusterClient client, PrintWriter out) {
+        int run(ClusterClient client, PrintWriter out) throws IOException {
             if (interval.toMillis() < 100) {
                 throw new IllegalArgumentException("--every: " + interval.toMillis() + "ms must be at least 100ms");
             }
@@ -207,7 +214,7 @@ final class MembershipCommands {
                 out.printf("%n%s%n", LocalTime.now(ZoneId.systemDefault()).truncatedTo(ChronoUnit.SECONDS));
                 try {
                     List<MemberReport> reports = ClusterConnectionOptions.await(client.status());
-                    print(reports, MemberReport.problems(reports), out);
+                    print(reports, MemberReport.problems(reports), placement(cluster, reports), out);
                 } catch (CommandFailedException e) {
                     out.println("no member answers: " + e.getMessage());
                 }

@@ -204,14 +204,14 @@ public final class WalCommand implements Runnable {
             }
             out().println("""
 
-                    The node must not start with this log: what it has promised may be in the part that is lost.
-                    There are two ways out.
+                    The node must not start with this log: the damaged part may contain acknowledged writes.
+                    There are two remedies.
 
                     1. Restore the damaged file (named above) from a copy of this node's own directory that is exact
-                       and current: from a mirror, or from a disk that still reads. An older backup is NOT one: it
-                       forgets votes and entries that others count on. Then: WAL verify DIR
+                       and current: from a mirror, or from a disk that is readable. Do NOT use an older backup: it
+                       lacks votes and entries that other members rely on. Then: WAL verify DIR
 
-                    2. Give this node up, and let it join again as a new member:
+                    2. Wipe this node, and let it join again as a new member:
                        a. Make sure that the other members are a majority and have a leader.
                        b. Remove this node from the cluster, through one of the others.
                        c. WAL repair --wipe DIR    (moves everything aside, deletes nothing)

@@ -10,6 +10,7 @@ import dev.coracle.Usage;
 import dev.coracle.node.Vitals;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -25,7 +26,10 @@ class ClusterStatusFormatterTest {
 
     @Test
     void theFirstColumnOfHostsIsCalledHost() {
-        assertThat(ClusterStatusFormatter.lines(List.of(host())).get(0)).startsWith("HOST ");
+        List<String> lines = ClusterStatusFormatter.lines(
+                List.of(host()), Map.of(host().member().id(), 17));
+        assertThat(lines.get(0)).startsWith("HOST ");
+        assertThat(lines.get(1).substring(lines.get(0).indexOf("REPLICAS"))).startsWith("17 ");
     }
 
     private static MemberReport host(Usage... usage) {

@@ -14,14 +14,15 @@ import java.util.concurrent.TimeUnit;
  * Records an event for the status page when a member joins, leaves, stops responding or responds again. This class is
  * thread-safe.
  *
- * <p>A leader detects unresponsive members directly. Any other member detects them only when its status page collects
- * the members' reports.
+ * <p>A leader detects unresponsive members directly. Any other member detects them when it loses their connection, or
+ * when its status page collects the members' reports.
  */
 final class MemberEventRecorder {
     private static final long REPLAY_POLL_MILLIS = 200;
 
     private final LoadAndEventHistory history;
     private final Set<Long> silent = new HashSet<>();
+    private final Set<Long> connected = new HashSet<>();
     private Map<Long, String> descriptions = Map.of();
     private long changes;
     private boolean awaitsReplay;
@@ -65,6 +66,13 @@ final class MemberEventRecorder {
             history.happened(
                     isSilent ? StatusSeverity.CRITICAL : StatusSeverity.OK,
                     "node " + Long.toUnsignedString(id) + (isSilent ? " stopped answering" : " is back"));
+        }
+    }
+
+    /** Records a lost or restored connection. A member that has never been connected may still be starting. */
+    synchronized void connectionChanged(long id, boolean isConnected) {
+        if ((isConnected ? connected.add(id) : connected.remove(id)) && descriptions.containsKey(id)) {
+            observed(id, !isConnected);
         }
     }
 

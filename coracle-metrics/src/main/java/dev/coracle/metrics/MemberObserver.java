@@ -223,6 +223,11 @@ public final class MemberObserver implements StorageObserver, RaftListener {
     }
 
     @Override
+    public void onPeerConnection(long peer, boolean connected) {
+        memberEvents.connectionChanged(peer, connected);
+    }
+
+    @Override
     public void onLeaderChanged(Optional<Member> leader) {
         if (!onHost) {
             history.happened(leader.map(member -> LoadAndEventHistory.name(member) + LEADS)

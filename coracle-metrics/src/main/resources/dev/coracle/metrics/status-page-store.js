@@ -99,7 +99,7 @@ async function free(lock, holder) {
   const title = `Free "${visible(lock.name)}", token ${holder.token}`;
   const question = [
     `${title}, held by ${who(holder)}?`,
-    'The next waiter gets the lock at once. Until the holder notices, only the token protects the resource.',
+    'The next waiter gets the lock immediately. Until the holder notices, only the token protects the resource.',
     holder.warning,
   ];
   if (!confirm(question.filter(Boolean).join('\n\n'))) return;

@@ -130,7 +130,7 @@ function render() {
   showStore();
   setRows(find('#events'), '#event', data.events, event => event.time + event.text, showEvent);
   showChart(find('#entries'), data.entriesPerSecond, 'No entries in the last five minutes');
-  showChart(find('#commits'), data.commitMicros.map(micros => micros / 1000), 'None measured; only the leader does');
+  showChart(find('#commits'), data.commitMicros.map(micros => micros / 1000), 'No data; only the leader measures commits');
 }
 
 function showMember(card, member, stale) {

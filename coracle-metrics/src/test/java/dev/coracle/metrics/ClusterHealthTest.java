@@ -50,6 +50,21 @@ class ClusterHealthTest {
     }
 
     @Test
+    void aLostConnectionIsRecordedWithoutAStatusRequest() {
+        LoadAndEventHistory history = new LoadAndEventHistory();
+        MemberEventRecorder memberEvents = new MemberEventRecorder(history);
+        memberEvents.begin(List.of(Member.voter(2, "b:1"), Member.voter(3, "c:1")));
+        memberEvents.connectionChanged(2, false);
+        for (boolean connected : List.of(true, false, false, true)) {
+            memberEvents.connectionChanged(3, connected);
+            memberEvents.connectionChanged(9, connected);
+        }
+        assertThat(history.events())
+                .extracting(LoadAndEventHistory.Event::text)
+                .containsExactly("node 3 is back", "node 3 stopped answering");
+    }
+
+    @Test
     void anOutageIsRecordedOnceAndOutlastsWarnings() {
         LoadAndEventHistory history = new LoadAndEventHistory();
         MemberEventRecorder memberEvents = new MemberEventRecorder(history);

@@ -145,4 +145,10 @@ public interface StorageObserver {
      * {@link #onPeerSilent}.
      */
     default void onHostSilent(long host, boolean silent) {}
+
+    /**
+     * Called on leaders and followers when this process connects to another member or host, and when that connection
+     * is lost or cannot be established. The same state may be reported more than once.
+     */
+    default void onPeerConnection(long peer, boolean connected) {}
 }

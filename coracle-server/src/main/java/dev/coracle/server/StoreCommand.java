@@ -36,6 +36,7 @@ import picocli.CommandLine.Mixin;
  */
 @Command(
         name = "store",
+        footer = "%nExample:%n  ${COMMAND-FULL-NAME} --raft-addr 127.0.0.1:7000 --data-dir data",
         preprocessor = SettingsFile.class,
         header = "Runs a member of a lock and key-value store with etcd's API.",
         description = {

@@ -1,9 +1,9 @@
 package dev.coracle.spring;
 
-import dev.coracle.node.text.Phrase;
 import dev.coracle.RaftException;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.Refusal;
+import dev.coracle.node.text.Phrase;
 import org.springframework.http.HttpStatusCode;
 import org.springframework.http.ProblemDetail;
 import org.springframework.http.ResponseEntity;

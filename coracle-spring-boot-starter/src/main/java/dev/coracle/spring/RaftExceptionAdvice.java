@@ -1,9 +1,9 @@
 package dev.coracle.spring;
 
-import dev.coracle.node.text.Phrase;
 import dev.coracle.CommandRefusedException;
 import dev.coracle.RaftException;
 import dev.coracle.effects.Once;
+import dev.coracle.node.text.Phrase;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -43,8 +43,11 @@ class RaftExceptionAdvice {
      * server errors with the same exception type as a deliberate refusal by the application, so only the message
      * distinguishes them.
      */
-    private static final Pattern BROKEN_QUERY = Pattern.compile(
-            String.join("|", Pattern.quote(Phrase.QUERY_THREW.words()), "the query .*" + Pattern.quote(Phrase.QUERY_NOT_RETRIED.words()), Pattern.quote(Phrase.NO_QUERIES.words())));
+    private static final Pattern BROKEN_QUERY = Pattern.compile(String.join(
+            "|",
+            Pattern.quote(Phrase.QUERY_THREW.words()),
+            "the query .*" + Pattern.quote(Phrase.QUERY_NOT_RETRIED.words()),
+            Pattern.quote(Phrase.NO_QUERIES.words())));
 
     private static final String REUSED_KEY = Phrase.REUSED_KEY.words();
 

@@ -108,7 +108,7 @@ public final class WalVerify {
                     "torn tail: " + tail
                             + ". It was never acknowledged; opening the log truncates it. A log that is being written can also look like this");
         }
-        lines.add((damagedSnapshots ? "usable, but not sound: " : "sound: ") + segments.size()
+        lines.add((damagedSnapshots ? "usable, but not intact: " : "intact: ") + segments.size()
                 + (segments.size() == 1 ? " segment, " : " segments, ")
                 + "from snapshot " + snapshot.index() + " on, last index " + replay.lastIndex() + ", term "
                 + Long.toUnsignedString(replay.state().term()) + ", committed to "

@@ -109,7 +109,7 @@ final class WalVerifyTest {
         assertThat(report.usable()).isTrue();
         assertThat(report.lines())
                 .anyMatch(line -> line.startsWith("damaged snapshot: the snapshot " + newest))
-                .anyMatch(line -> line.contains("usable, but not sound") && line.contains("from snapshot 20 on"));
+                .anyMatch(line -> line.contains("usable, but not intact") && line.contains("from snapshot 20 on"));
     }
 
     @Test

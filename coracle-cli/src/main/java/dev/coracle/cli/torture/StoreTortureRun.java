@@ -62,7 +62,8 @@ final class StoreTortureRun implements TortureRun {
             List<Check> checks = new ArrayList<>();
             try (LockAndWatchWorkload crowd = new LockAndWatchWorkload(addresses, evidence.holds)) {
                 crowd.start();
-                out.accept("Injecting faults for " + ClusterTortureRun.text(options.time()) + ", seed " + options.seed());
+                out.accept(
+                        "Injecting faults for " + ClusterTortureRun.text(options.time()) + ", seed " + options.seed());
                 boolean gotTurns = new StoreFaultInjector(processes, evidence, options.seed(), out).run(options.time());
                 checks.add(new Check(
                         "waiting holders get their turn", gotTurns, gotTurns ? "in every round" : "one did not"));

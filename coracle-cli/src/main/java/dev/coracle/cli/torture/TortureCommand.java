@@ -182,9 +182,13 @@ public final class TortureCommand implements Callable<Integer> {
         require(
                 minutes == null || (minutes.signum() > 0 && minutes.compareTo(BigDecimal.valueOf(MAX_MINUTES)) <= 0),
                 "--minutes: " + minutes + " must be greater than 0 and at most " + MAX_MINUTES);
-        require(!isLying || faults == null, "--faults: cannot be given with --lying-disk, which selects its own faults");
+        require(
+                !isLying || faults == null,
+                "--faults: cannot be given with --lying-disk, which selects its own faults");
         require(older == null || !isLying, "--upgrade-from: cannot be given with --lying-disk");
-        require(older == null || faults == null, "--faults: cannot be given with --upgrade-from, which selects its own faults");
+        require(
+                older == null || faults == null,
+                "--faults: cannot be given with --upgrade-from, which selects its own faults");
         require(!withOlderMembers || older != null, "--older-members: needs --upgrade-from");
         require(older == null || Files.isRegularFile(older), "--upgrade-from: " + older + " is not a file");
         require(

@@ -149,6 +149,11 @@ public final class ExceptionCatchingStorageObserver implements StorageObserver {
         report(observer -> observer.onHostSilent(host, silent));
     }
 
+    @Override
+    public void onPeerConnection(long peer, boolean connected) {
+        report(observer -> observer.onPeerConnection(peer, connected));
+    }
+
     private void report(Consumer<StorageObserver> event) {
         try {
             ApplicationCodeInvoker.run(event, target);

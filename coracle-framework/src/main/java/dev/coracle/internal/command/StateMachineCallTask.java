@@ -1,6 +1,5 @@
 package dev.coracle.internal.command;
 
-import dev.coracle.node.text.Phrase;
 import dev.coracle.Codec;
 import dev.coracle.effects.DecidingStateMachine.Mode;
 import dev.coracle.internal.base.ReplyCallbackFactory;
@@ -9,6 +8,7 @@ import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.node.Reply;
+import dev.coracle.node.text.Phrase;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,9 +64,8 @@ public record StateMachineCallTask<R extends @Nullable Object>(
     @Override
     public void perform(LeaderTaskContext local, long deadlineNanos, Reply<R> reply) {
         if (receiver == null) {
-            reply.failed(
-                    ReplyCallbackFactory.refused(
-                            Phrase.NO_CALLS.words() + ", because its state machine is not a DecidingStateMachine; propose a command instead"));
+            reply.failed(ReplyCallbackFactory.refused(Phrase.NO_CALLS.words()
+                    + ", because its state machine is not a DecidingStateMachine; propose a command instead"));
         } else {
             receiver.submit(this, deadlineNanos, reply);
         }

@@ -85,12 +85,6 @@ final class MemberStarter {
      */
     void start(MemberConfiguration<?, ?, ?> settings, long deadlineNanos) throws StartException, StorageException {
         ClusterIdentityFile file = directory.member();
-        LOG.info(
-                "{} of cluster \"{}\" starts at {} in {}",
-                MemberIds.nameOf(file.id()),
-                file.clusterName(),
-                file.address(),
-                directory.path());
         if (protocol.needsConfirmation(file)) {
             runConfirmed(file);
         } else {

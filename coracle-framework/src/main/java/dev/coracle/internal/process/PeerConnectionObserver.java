@@ -10,6 +10,7 @@ import dev.coracle.internal.membership.MemberRemovalHandler;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.internal.version.MemberVersionTracker;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.StorageObserver;
 import dev.coracle.transport.grpc.Handshake;
 import dev.coracle.transport.grpc.RefusalCode;
 import dev.coracle.transport.grpc.TransportListener;
@@ -24,6 +25,7 @@ final class PeerConnectionObserver implements TransportListener {
     private final MemberRemovalHandler removal;
     private final MemberLifecycle lifecycle;
     private final World.Worker worker;
+    private final StorageObserver observer;
 
     PeerConnectionObserver(
             ReplicatedState<?, ?> replica,
@@ -33,7 +35,8 @@ final class PeerConnectionObserver implements TransportListener {
             DuplicateClusterDetector founderCheck,
             MemberRemovalHandler removal,
             MemberLifecycle lifecycle,
-            World.Worker worker) {
+            World.Worker worker,
+            StorageObserver observer) {
         this.replica = replica;
         this.contacts = contacts;
         this.copies = copies;
@@ -42,6 +45,7 @@ final class PeerConnectionObserver implements TransportListener {
         this.removal = removal;
         this.lifecycle = lifecycle;
         this.worker = worker;
+        this.observer = observer;
     }
 
     @Override
@@ -49,11 +53,13 @@ final class PeerConnectionObserver implements TransportListener {
         contacts.connected(peer);
         copies.connected(peer);
         versions.connected(peer);
+        observer.onPeerConnection(peer, true);
     }
 
     @Override
     public void disconnected(long peer) {
         contacts.disconnected(peer);
+        observer.onPeerConnection(peer, false);
     }
 
     @Override

@@ -368,6 +368,8 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
                     hosting.onMembership(current);
                     observer.onMembership(current);
                 });
+        StartupLogger startupLog = new StartupLogger(root, worker, timing);
+        startupLog.logSummary(directory.member());
         new MemberStarter(
                         nodeStart,
                         node,
@@ -383,6 +385,7 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
                         hosting::onNodeStarted)
                 .start(settings, deadlineNanos);
         versions.poll();
+        startupLog.logWhenReady(world);
         watchForLostMembers();
         if (file.kind().isEmpty()) {
             ApplicationKindRecorder.watch(replica.replayedKind(), settings.kind, node, directory, worker);
@@ -421,7 +424,15 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
                 backoff,
                 admission,
                 new PeerConnectionObserver(
-                        replica, contacts, copies, versions, founderCheck, root.departure(), lifecycle, worker),
+                        replica,
+                        contacts,
+                        copies,
+                        versions,
+                        founderCheck,
+                        root.departure(),
+                        lifecycle,
+                        worker,
+                        settings.storageObserver),
                 hosting.calls(new ProcessWideRpcDispatcher(
                         root.calls(),
                         admission,

@@ -1,6 +1,5 @@
 package dev.coracle.internal.request;
 
-import dev.coracle.node.text.Phrase;
 import dev.coracle.CommandRefusedException;
 import dev.coracle.RaftException;
 import dev.coracle.RequestObserver;
@@ -11,6 +10,7 @@ import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
+import dev.coracle.node.text.Phrase;
 import dev.coracle.node.transport.ByteBudget;
 import dev.coracle.raft.RawNode;
 import java.time.Duration;

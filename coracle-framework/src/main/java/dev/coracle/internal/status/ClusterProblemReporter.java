@@ -1,11 +1,11 @@
 package dev.coracle.internal.status;
 
-import dev.coracle.node.text.Phrase;
 import dev.coracle.GroupCounts;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.node.Vitals;
+import dev.coracle.node.text.Phrase;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -125,13 +125,18 @@ public final class MemberStatusProvider {
         return reason.isEmpty() && lacksVote.getAsBoolean() ? "it has joined, and does not vote yet" : reason;
     }
 
-    /** Builds this member's report. May block, because it queries the free disk space. */
-    public MemberReport report(RaftStatus status) {
+    /** Returns Coracle's version, or an empty string if the classes do not come from a jar. */
+    public static String libraryVersion() {
         Module module = MemberStatusProvider.class.getModule();
-        String version = module.isNamed()
+        return module.isNamed()
                 ? module.getDescriptor().rawVersion().orElse("")
                 : Objects.requireNonNullElse(
                         MemberStatusProvider.class.getPackage().getImplementationVersion(), "");
+    }
+
+    /** Builds this member's report. May block, because it queries the free disk space. */
+    public MemberReport report(RaftStatus status) {
+
         Member self = status.members().stream()
                 .filter(member -> member.id() == node.id())
                 .findFirst()
@@ -139,7 +144,7 @@ public final class MemberStatusProvider {
         return MemberStatusRpc.of(
                 self,
                 status,
-                version,
+                libraryVersion(),
                 stated,
                 leaderFor(),
                 storage.usableBytes(),

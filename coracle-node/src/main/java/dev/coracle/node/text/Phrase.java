@@ -67,32 +67,32 @@ public enum Phrase {
      */
     HOST_KIND("a RaftHost"),
 
-/** Starts the refusal of a call that has hung its leader. */
-HUNG_CALL("the call has hung"),
+    /** Starts the refusal of a call that has hung its leader. */
+    HUNG_CALL("the call has hung"),
 
-/** Starts the refusal of an idempotency key that belongs to another command. */
-REUSED_KEY("key: it was already used by another command"),
+    /** Starts the refusal of an idempotency key that belongs to another command. */
+    REUSED_KEY("key: it was already used by another command"),
 
-/** Occurs in the error for a record with more fields than its reader knows. */
-UNKNOWN_FIELDS(" components, and this version knows "),
+    /** Occurs in the error for a record with more fields than its reader knows. */
+    UNKNOWN_FIELDS(" components, and this version knows "),
 
-/** Starts the refusal of a call to a group that accepts only commands. */
-NO_CALLS("the group takes no calls"),
+    /** Starts the refusal of a call to a group that accepts only commands. */
+    NO_CALLS("the group takes no calls"),
 
-/** Starts the refusal of a call that the leader cannot decode. */
-UNDECODABLE_CALL("the call cannot be decoded"),
+    /** Starts the refusal of a call that the leader cannot decode. */
+    UNDECODABLE_CALL("the call cannot be decoded"),
 
-/** Occurs in the warning that members follow different leaders. */
-DISPUTED_LEADER(" is the leader according to "),
+    /** Occurs in the warning that members follow different leaders. */
+    DISPUTED_LEADER(" is the leader according to "),
 
-/** Starts the error of a query that threw an exception. */
-QUERY_THREW("the query threw: "),
+    /** Starts the error of a query that threw an exception. */
+    QUERY_THREW("the query threw: "),
 
-/** Occurs in the error of a query that has hung or crashed a member. */
-QUERY_NOT_RETRIED(", so it is not repeated at another member"),
+    /** Occurs in the error of a query that has hung or crashed a member. */
+    QUERY_NOT_RETRIED(", so it is not repeated at another member"),
 
-/** Starts the refusal of a query to a state machine that answers none. */
-NO_QUERIES("the state machine does not support client queries"),
+    /** Starts the refusal of a query to a state machine that answers none. */
+    NO_QUERIES("the state machine does not support client queries"),
 
     /**
      * Occurs in the error message if a host's Coracle version is too old to support a request about replica placement.

@@ -134,7 +134,7 @@ public final class GrpcTransport implements Transport {
             closeThreads();
             throw e;
         }
-        LOG.info("{} listens on {}", name(), boundAddress());
+        LOG.debug("{} listens on {}", name(), boundAddress());
     }
 
     private String name() {
@@ -394,7 +394,7 @@ public final class GrpcTransport implements Transport {
         outgoing.cancelAll("this node is closing");
         streams.closeAll();
         closeThreads();
-        LOG.info("{} is closed", name());
+        LOG.debug("{} is closed", name());
     }
 
     private void closeThreads() {

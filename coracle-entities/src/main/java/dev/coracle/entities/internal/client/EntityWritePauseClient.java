@@ -1,6 +1,5 @@
 package dev.coracle.entities.internal.client;
 
-import dev.coracle.node.text.Phrase;
 import dev.coracle.HostClient;
 import dev.coracle.PlacementStatus;
 import dev.coracle.RaftException;
@@ -8,13 +7,13 @@ import dev.coracle.effects.EffectsStatus;
 import dev.coracle.entities.internal.format.ExportImportRequest.Status;
 import dev.coracle.entities.internal.format.ShardFence;
 import dev.coracle.entities.internal.format.ShardFence.Freeze;
+import dev.coracle.node.text.Phrase;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 

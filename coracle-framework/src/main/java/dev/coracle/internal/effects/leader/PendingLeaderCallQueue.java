@@ -1,6 +1,5 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.node.text.Phrase;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.command.StateMachineCallTask;
 import dev.coracle.internal.request.PendingRequestTracker;
@@ -8,6 +7,7 @@ import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
+import dev.coracle.node.text.Phrase;
 import dev.coracle.raft.Check;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -163,8 +163,8 @@ final class PendingLeaderCallQueue<R extends @Nullable Object> {
             failed.addAll(remove(call -> true));
             Waiting<R> slow = running;
             if (slow != null) {
-                Failure hung = ReplyCallbackFactory.refused(
-                        Phrase.HUNG_CALL.words() + " the state machine of its leader, so it is not repeated at another member. Make it faster");
+                Failure hung = ReplyCallbackFactory.refused(Phrase.HUNG_CALL.words()
+                        + " the state machine of its leader, so it is not repeated at another member. Make it faster");
                 worker.schedule(
                         () -> refuse(slow, hung),
                         Math.max(0, runningSinceNanos + HANG_TIMEOUTS * timing.electionNanos() - timing.nanoTime()));

@@ -1,6 +1,5 @@
 package dev.coracle.internal.effects.state;
 
-import dev.coracle.node.text.Phrase;
 import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
 import dev.coracle.EntryInfo;
@@ -10,6 +9,7 @@ import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.state.ClientSessionTable;
 import dev.coracle.internal.state.EffectStateHandler;
 import dev.coracle.node.Failure;
+import dev.coracle.node.text.Phrase;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -119,8 +119,7 @@ final class IdempotentCommandApplier<R extends @Nullable Object> {
         if (ByteBuffer.wrap(payload).getLong() != fingerprint) {
             return new ClientSessionTable.Outcome.Refused(
                     Failure.Kind.REFUSED_CONFIG,
-                    Phrase.REUSED_KEY.words() + ", at entry " + index
-                            + "; give each command a key of its own");
+                    Phrase.REUSED_KEY.words() + ", at entry " + index + "; give each command a key of its own");
         }
         byte[] rest = Arrays.copyOfRange(payload, HEAD_BYTES, payload.length);
         return switch (payload[Long.BYTES]) {

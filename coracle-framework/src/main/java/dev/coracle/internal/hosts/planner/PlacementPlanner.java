@@ -42,6 +42,8 @@ import org.jspecify.annotations.Nullable;
  * catalogue validates each planned step. An instance is used for one request only.
  */
 public final class PlacementPlanner {
+    private static final String AWAITS_NEW_HOST = "missing replicas will be created once the new host is a voter";
+
     /** The maximum number of replicas that a host receives concurrently. */
     private static final int MOVES_PER_HOST = 2;
 
@@ -130,6 +132,10 @@ public final class PlacementPlanner {
     /** Explains why the voting hosts, other than those in {@code except}, cannot take a replica of the given type. */
     public String refusals(String type, List<Long> except) {
         return refusals(except, host -> refusal(host, type));
+    }
+
+    private boolean awaitsPromotion(long host) {
+        return !state.hosts().contains(host) && hostInfo.figuresOf(host).awaitsVote();
     }
 
     private String refusals(List<Long> except, Function<Long, @Nullable String> refusal) {
@@ -427,7 +433,14 @@ public final class PlacementPlanner {
             Optional<Long> target = hasLeader
                     ? bestTarget(group, hosts, replicas, host -> hindrance(group, host) == null)
                     : Optional.empty();
-            if (target.isEmpty()) {
+            if (target.isEmpty()
+                    && hasLeader
+                    && hosts.containsAll(state.hosts())
+                    && hostInfo.members().stream().anyMatch(this::awaitsPromotion)) {
+                if (!obstacles.contains(AWAITS_NEW_HOST)) {
+                    obstacles.add(AWAITS_NEW_HOST);
+                }
+            } else if (target.isEmpty()) {
                 obstacles.add("\"" + group.name() + "\" has " + hosts.size() + " of its " + replicas
                         + " replicas on hosts that can keep them: "
                         + (hasLeader ? refusals(hosts, host -> hindrance(group, host)) : whyNoLeader(group)));

@@ -244,6 +244,20 @@ class PlacementPlannerTest {
     }
 
     @Test
+    void aJoiningHostReplacesTheAdviceToAddOne() {
+        addHosts("", "", "");
+        declare("carts", 2, 3);
+        learners.add(4L);
+        heaps.put(4L, 100L);
+        addHosts("");
+        zones.remove(3L);
+        follow();
+        settle();
+        assertThat(planner().plan(Map.of()).obstacles())
+                .containsExactly("missing replicas will be created once the new host is a voter");
+    }
+
+    @Test
     void withoutASuccessorOnlyALostHostIsGivenUp() {
         addHosts("", "", "");
         declare("carts", 2, 3);

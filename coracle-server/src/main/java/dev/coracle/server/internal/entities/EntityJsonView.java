@@ -1,6 +1,5 @@
 package dev.coracle.server.internal.entities;
 
-import dev.coracle.node.text.Phrase;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -9,6 +8,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.coracle.RaftException;
+import dev.coracle.node.text.Phrase;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -193,10 +193,14 @@ public abstract class PeerLink {
     }
 
     /** Reports a lost connection or a failed attempt, drops the queue and schedules a retry. */
-    protected final void lost(String reason) {
+    protected final void lost(String cause) {
         if (closed) {
             return;
         }
+        // A crashing peer also closes its connections, so suggest TLS only from the second failed attempt on.
+        String reason = failedAttempts == 0 && cause.equals(GrpcStatusTranslator.CLOSED_WITH_TLS_HINT)
+                ? "the connection was closed"
+                : cause;
         if (loggedConnected) {
             outage = reason.equals(GrpcStatusTranslator.CLOSING) ? Outage.SHUT_DOWN : Outage.UNEXPECTED;
             LOG.info("{} at {}: disconnected: {}", TransportLogging.node(peer), address, reason);
@@ -234,19 +238,24 @@ public abstract class PeerLink {
                 && loggedReasons.add(reason);
         if (outage == Outage.UNEXPECTED ? isNewReason : failedAttempts == ATTEMPTS_BEFORE_WARNING) {
             LOG.warn("{} at {}: cannot be reached: {}", TransportLogging.node(peer), address, reason);
-        } else if (outage == Outage.NEVER_CONNECTED && isNewReason) {
+        } else if (outage == Outage.NEVER_CONNECTED && isNewReason && !reason.contains("Connection refused")) {
+            // A closed port is normal while the cluster starts. Other reasons may point to a wrong setting.
             LOG.info("{} at {}: cannot be reached yet: {}", TransportLogging.node(peer), address, reason);
         } else {
             LOG.debug("{} at {}: cannot be reached: {}", TransportLogging.node(peer), address, reason);
         }
     }
 
-    /** Records that the peer has accepted the connection. Logs this unless the peer was already logged as connected. */
+    /** Records that the peer has accepted the connection. A routine first connection is logged at DEBUG. */
     protected final void markConnected() {
         if (!loggedConnected) {
             loggedConnected = true;
+            if (outage == Outage.NEVER_CONNECTED && failedAttempts < ATTEMPTS_BEFORE_WARNING) {
+                LOG.debug("{} at {}: connected", TransportLogging.node(peer), address);
+            } else {
+                LOG.info("{} at {}: connected", TransportLogging.node(peer), address);
+            }
             failedAttempts = 0;
-            LOG.info("{} at {}: connected", TransportLogging.node(peer), address);
         }
     }
 

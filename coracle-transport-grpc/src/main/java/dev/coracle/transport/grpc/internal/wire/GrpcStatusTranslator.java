@@ -24,6 +24,11 @@ public final class GrpcStatusTranslator {
 
     public static final String STARTING = "the node is starting";
 
+    /** Describes a connection that closed without an error. Both a crashed peer and a TLS mismatch cause this. */
+    public static final String CLOSED_WITH_TLS_HINT =
+            "the connection was closed without a reason, as happens after a crash, between a node with TLS and one"
+                    + " without, or with a certificate that is refused";
+
     private GrpcStatusTranslator() {}
 
     /**
@@ -94,8 +99,7 @@ public final class GrpcStatusTranslator {
                 || text.equals("Network closed for unknown reason")
                 || text.startsWith("Connection closed while performing")
                 || cause instanceof ClosedChannelException) {
-            text = "the connection was closed without a reason, as happens between a node with TLS and one without, or"
-                    + " with a certificate that is refused";
+            text = CLOSED_WITH_TLS_HINT;
         }
         return text.lines().findFirst().orElse(text);
     }
