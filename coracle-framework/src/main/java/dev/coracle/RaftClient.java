@@ -269,7 +269,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
          * @throws IllegalArgumentException if no address was set
          */
         public RaftClient<C, R> open(World world) {
-            require(!addresses.isEmpty(), "addresses", "none", "must be given: that of one member at least");
+            require(!addresses.isEmpty(), "addresses", "none", "must be given: set the address of at least one member");
             if (kind.equals(ClusterKind.STORE)) {
                 UnusedSettingsDetector.log(storeOverrides.warnings());
             }

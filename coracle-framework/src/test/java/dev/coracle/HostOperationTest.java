@@ -250,7 +250,7 @@ class HostOperationTest {
         Hosts.awaitStop(hosts.start(3, hosts.first(3).group("audit", damaged)), "audit");
         until("a restart is allowed", () -> hosts.get(1).canStop(1).join().allowsRestart());
         assertThat(hosts.get(1).canStop(1).join().newVolumeRefusals())
-                .anyMatch(refusal -> refusal.contains("its majority for good"));
+                .anyMatch(refusal -> refusal.contains("its majority permanently"));
     }
 
     /** The other replicas share the journal, and may have forgotten their votes. */
@@ -323,7 +323,7 @@ class HostOperationTest {
             assertThat(client.snapshot("sums/1", 2).join()).isPositive();
             assertThat(client.verify("sums/1", PATIENCE).join().digests()).containsOnlyKeys(1L, 2L, 3L);
             client.transferLeadership("sums/1", 3).join();
-            assertThatThrownBy(() -> client.snapshot("audit", 2).join()).hasMessageContaining("does not run");
+            assertThatThrownBy(() -> client.snapshot("audit", 2).join()).hasMessageContaining("is not running");
             assertThatThrownBy(() -> client.restart("audits", 2).join()).hasMessageContaining("there is no group");
             assertThatThrownBy(() -> client.restart("audit", 9).join()).hasMessageContaining("node 9 has no replica");
             client.restart("audit", 1).join();

@@ -100,6 +100,6 @@ class RaftClientTest {
         client.close();
         assertThat(RaftException.of(catchThrowable(open::join)).kind()).isEqualTo(RaftException.Kind.STOPPED);
         assertThatThrownBy(() -> RaftClient.builder(Codec.utf8(), Codec.int64()).open())
-                .hasMessage("addresses: none must be given: that of one member at least");
+                .hasMessage("addresses: none must be given: set the address of at least one member");
     }
 }

@@ -127,7 +127,7 @@ class MountedCommandsTest {
             assertThat(run("cluster", "snapshot", "1", at)).isEqualTo(1);
             assertThat(output)
                     .contains(
-                            "shop/51: the replica of \"shop/51\" on node 1 does not run",
+                            "shop/51: the replica of \"shop/51\" on node 1 is not running",
                             "shop/9: node 1 has a snapshot");
             assertThat(run("cluster", "restart", "1", "--group=shop/51", at)).isEqualTo(1);
             assertThat(output).contains("cannot be created").doesNotContain("\u001b");

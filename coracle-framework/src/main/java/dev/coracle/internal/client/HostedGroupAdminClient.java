@@ -90,7 +90,7 @@ public final class HostedGroupAdminClient {
                             throw failure(
                                     RpcClientUtils.isOtherCluster(error)
                                             ? "the replica of \"" + name + "\" on " + MemberIds.nameOf(host)
-                                                    + " does not run"
+                                                    + " is not running"
                                             : RpcClientUtils.text(error));
                         }));
     }

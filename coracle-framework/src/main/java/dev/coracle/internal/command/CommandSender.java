@@ -132,7 +132,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
         Failure refusal = refusal(command, bytes);
         if (refusal == null && !(options.format instanceof CoracleLogFormat)) {
             refusal = ReplyCallbackFactory.refused(
-                    "key: a cluster of raft-rs's dialect has none; propose the command without it");
+                    "key: a cluster of raft-rs's dialect does not support idempotency keys; propose the command without it");
         } else if (refusal == null && bytes.length + key.length > Math.max(options.maxEntryBytes, Once.MAX_BYTES * 2)) {
             refusal = tooLarge("command and key", bytes.length + key.length);
         }

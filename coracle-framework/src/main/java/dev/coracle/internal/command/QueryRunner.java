@@ -20,6 +20,7 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.text.Phrase;
 import java.time.Duration;
 import java.util.NavigableSet;
 import java.util.Objects;
@@ -227,7 +228,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
                     .queryAsync(commands.decode(query), Duration.ofNanos(leftNanos))
                     .toCompletableFuture();
         }
-        throw new CommandRefusedException("the state machine does not support client queries: let "
+        throw new CommandRefusedException(Phrase.NO_QUERIES.words() + ": let "
                 + machine.getClass().getName() + " implement QueryableStateMachine");
     }
 

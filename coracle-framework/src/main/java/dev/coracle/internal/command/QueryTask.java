@@ -11,6 +11,7 @@ import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
+import dev.coracle.node.text.Phrase;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -36,9 +37,8 @@ public record QueryTask<R extends @Nullable Object>(
     public static Failure notRepeated(String harm) {
         return ReplyCallbackFactory.failure(
                 Failure.Kind.COMMAND_REFUSED,
-                ProtocolErrorPhrase.HARMFUL_QUERY.words() + harm
-                        + ", so it is not repeated at another member. Make it quick, or answer it on"
-                        + " another thread with queryAsync");
+                ProtocolErrorPhrase.HARMFUL_QUERY.words() + harm + Phrase.QUERY_NOT_RETRIED.words()
+                        + ". Make it faster, or answer it on another thread with queryAsync");
     }
 
     @Override

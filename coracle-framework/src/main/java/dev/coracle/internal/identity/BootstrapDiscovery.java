@@ -81,7 +81,7 @@ public final class BootstrapDiscovery implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
-    private static final long MIN_LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long MIN_LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long MAX_LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 

@@ -60,7 +60,7 @@ public record RemoveLostHostTask(long id) implements LeaderTaskWithoutResult {
                 .whenComplete((found, silence) -> {
                     if (id == local.node().id() || (silence == null && found.id() == id)) {
                         reply.failed(ReplyCallbackFactory.refused(
-                                MemberIds.nameOf(id) + " answers, so it is not lost: remove it in the usual way"));
+                                MemberIds.nameOf(id) + " answers, so it is not lost: remove it without --lost"));
                     } else {
                         local.withMembership(
                                 deadlineNanos,

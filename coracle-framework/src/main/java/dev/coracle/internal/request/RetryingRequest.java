@@ -51,7 +51,7 @@ public final class RetryingRequest<T extends @Nullable Object>
      * The text that identifies the error "this request has unknown fields". It is part of that error's message in every
      * release.
      */
-    private static final String UNKNOWN_FIELDS = " components, and this version knows ";
+    private static final String UNKNOWN_FIELDS = Phrase.UNKNOWN_FIELDS.words();
 
     private final LeaderRequestRouter route;
     private final long number;
@@ -438,7 +438,7 @@ public final class RetryingRequest<T extends @Nullable Object>
         } else if (failure.kind() == Failure.Kind.SESSION_EXPIRED) {
             reply.failed(new Failure(Failure.Kind.SESSION_IN_DOUBT, failure.leader(), failure.text()));
         } else {
-            String later = failure.text().equals(earlier.text()) ? "" : "; a later try failed: " + failure.text();
+            String later = failure.text().equals(earlier.text()) ? "" : "; a later attempt failed: " + failure.text();
             reply.failed(new Failure(earlier.kind(), earlier.leader(), earlier.text() + later));
         }
     }

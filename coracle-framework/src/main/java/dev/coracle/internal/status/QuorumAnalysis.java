@@ -103,7 +103,7 @@ public final class QuorumAnalysis {
             return null;
         }
         String troubles = troubles(id);
-        return name + " needs " + majority + " of its " + voters.size() + " voters, and so " + MemberIds.nameOf(id)
+        return name + " needs " + majority + " of its " + voters.size() + " voters, including " + MemberIds.nameOf(id)
                 + ": "
                 + (!troubles.isEmpty()
                         ? troubles
@@ -127,7 +127,7 @@ public final class QuorumAnalysis {
         long others = count(voter -> voter != id && holds(voter, 0));
         boolean damaged = commit > 0 && !holds(id, 0);
         if (others == majority - 1 && others > 0 && voters.contains(id) && !damaged) {
-            return name + " would lose its majority for good: only " + others
+            return name + " would lose its majority permanently: only " + others
                     + " of its other voters would have its log";
         }
         return replicas.keySet().stream().anyMatch(other -> other != id && holds(other, commit))
@@ -192,7 +192,7 @@ public final class QuorumAnalysis {
         if (status.leader() == 0 || status.term() != term || !status.voters().contains(id)) {
             return "follows no current leader";
         }
-        return isSilentToLeader(id) ? "does not reach the leader" : null;
+        return isSilentToLeader(id) ? "cannot reach the leader" : null;
     }
 
     private String troubles(long except) {

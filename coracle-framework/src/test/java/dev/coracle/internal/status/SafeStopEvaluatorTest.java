@@ -89,7 +89,7 @@ class SafeStopEvaluatorTest {
             assertThat(check(2).restartRefusals())
                     .singleElement()
                     .asString()
-                    .startsWith("the group \"carts\" needs 2 of its 3 voters, and so node 2: node 3 ");
+                    .startsWith("the group \"carts\" needs 2 of its 3 voters, including node 2: node 3 ");
             assertThat(check(2).allowsNewVolume()).isFalse();
             assertThat(check(3).allowsNewVolume()).isTrue();
         }
@@ -136,7 +136,7 @@ class SafeStopEvaluatorTest {
         assertThat(check(2).newVolumeRefusals())
                 .singleElement()
                 .asString()
-                .contains("would lose its majority for good");
+                .contains("would lose its majority permanently");
 
         stopped(2, 0);
         assertThat(check(1).newVolumeRefusals()).singleElement().asString().contains("its last copy on node 1");
@@ -150,7 +150,7 @@ class SafeStopEvaluatorTest {
         assertThat(check(1).newVolumeRefusals())
                 .singleElement()
                 .asString()
-                .contains("would lose its majority for good");
+                .contains("would lose its majority permanently");
         assertThat(check(3).allowsNewVolume()).isTrue();
     }
 

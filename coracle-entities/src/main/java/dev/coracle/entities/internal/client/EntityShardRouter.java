@@ -121,7 +121,7 @@ public final class EntityShardRouter {
             throw mode.isQuery()
                     ? RequestFailureReason.of(
                                     RequestFailureReason.Kind.UNDECODABLE,
-                                    "this process cannot decode the answer; try again with a version that can: "
+                                    "this process cannot decode the response; try again with a version that can: "
                                             + e.getMessage())
                             .exception()
                     : new RaftException(

@@ -54,7 +54,7 @@ public final class InProcessTestShards {
         for (EntityType<?> type : types) {
             if (shards.put(type.name(), new LocalShard(type)) != null) {
                 throw new IllegalArgumentException(
-                        "types: \"" + type.name() + "\" is given twice; give each type a name of its own");
+                        "types: \"" + type.name() + "\" is given twice; give each type a unique name");
             }
         }
     }
@@ -63,7 +63,7 @@ public final class InProcessTestShards {
         LocalShard shard = shards.get(type);
         if (shard == null) {
             throw new IllegalArgumentException(
-                    "type: \"" + type + "\" is none of " + shards.keySet() + "; pass it to TestEntities.of");
+                    "type: \"" + type + "\" is not one of " + shards.keySet() + "; pass it to TestEntities.of");
         }
         return EntityShardRouter.toOne(shard);
     }
@@ -123,7 +123,7 @@ public final class InProcessTestShards {
                 return;
             }
         }
-        throw new IllegalStateException("messages or timers still cause each other after " + MAX_ROUNDS
+        throw new IllegalStateException("messages or timers still trigger each other after " + MAX_ROUNDS
                 + " rounds in which no time has passed");
     }
 

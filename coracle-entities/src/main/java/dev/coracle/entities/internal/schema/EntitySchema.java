@@ -74,10 +74,10 @@ public final class EntitySchema<S> implements EntityType<S> {
     public EntityType<S> tables(Table<?, ?>... tables) {
         List<TableSchema<?, ?>> all = new ArrayList<>(listedTables);
         for (Table<?, ?> table : tables) {
-            Objects.requireNonNull(table, "tables: one is null; declare its constant before that of the type");
+            Objects.requireNonNull(table, "tables: one is null; declare its constant before the entity type's");
             if (all.stream().anyMatch(other -> other.name().equals(table.name()))) {
                 throw new IllegalArgumentException(
-                        "tables: \"" + table.name() + "\" is listed twice; give each table a name of its own");
+                        "tables: \"" + table.name() + "\" is listed twice; give each table a unique name");
             }
             all.add((TableSchema<?, ?>) table);
         }
@@ -87,10 +87,10 @@ public final class EntitySchema<S> implements EntityType<S> {
     /** Returns a copy of this type with the given task type added. */
     public EntityType<S> withTask(Task<S, ?> task) {
         List<TaskDefinition<?, ?>> all = new ArrayList<>(listedTasks);
-        Objects.requireNonNull(task, "task: it is null; declare its constant before that of the type");
+        Objects.requireNonNull(task, "task: it is null; declare its constant before the entity type's");
         if (all.stream().anyMatch(other -> other.name().equals(task.name()))) {
             throw new IllegalArgumentException(
-                    "task: \"" + task.name() + "\" is listed twice; give each task type a name of its own");
+                    "task: \"" + task.name() + "\" is listed twice; give each task type a unique name");
         }
         all.add((TaskDefinition<?, ?>) task);
         return with(copy -> copy.listedTasks = List.copyOf(all));

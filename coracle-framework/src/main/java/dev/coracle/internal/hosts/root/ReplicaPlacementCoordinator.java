@@ -254,7 +254,7 @@ public final class ReplicaPlacementCoordinator {
                         .toList();
                 if (!groups.isEmpty()) {
                     warnings.add(RootGroupMembershipPolicy.notReleased(learner, groups)
-                            + ". Repair those groups. If its files are gone, remove it as lost");
+                            + ". Repair those groups. If its files are gone, run `cluster remove ID --lost`");
                 }
             }
         }

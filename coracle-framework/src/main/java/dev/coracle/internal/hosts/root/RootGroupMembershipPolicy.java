@@ -107,7 +107,8 @@ public final class RootGroupMembershipPolicy extends ReservedIdMembershipPolicy 
                 if (assignment != null && assignment.replicas() > remainingVoters.size()) {
                     return "\"" + group.name() + "\" needs " + assignment.replicas() + " hosts, and without "
                             + MemberIds.nameOf(id) + " there would be " + remainingVoters.size()
-                            + ". Add a host first, or give its type fewer replicas. If the host's files are gone, remove it as lost";
+                            + ". Add a host first, or give its type fewer replicas. If the host's files are gone, run"
+                            + " `cluster remove ID --lost`";
                 }
             }
         }
@@ -191,9 +192,9 @@ public final class RootGroupMembershipPolicy extends ReservedIdMembershipPolicy 
 
     private static String stillNeeded(long host, List<GroupMetadata> groups) {
         return notReleased(host, groups)
-                + ". Keep it running, and repeat the request; `cluster placement` shows the moves. If a group cannot do without that replica,"
-                + " repair its other replicas or add a host; or promote " + MemberIds.nameOf(host) + " to keep it."
-                + " If its files are gone, remove it as lost";
+                + ". Keep it running, and retry the request; `cluster placement` shows the moves. If a group"
+                + " cannot do without that replica, repair its other replicas or add a host; or promote "
+                + MemberIds.nameOf(host) + " to keep it. If its files are gone, run `cluster remove ID --lost`";
     }
 
     static String notReleased(long host, List<GroupMetadata> groups) {

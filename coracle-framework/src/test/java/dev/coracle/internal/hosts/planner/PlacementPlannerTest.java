@@ -455,7 +455,7 @@ class PlacementPlannerTest {
                 .hasMessageContaining("\"carts/1\" fits on no other host");
         apply(new Rearrange(planner().plan(Map.of()).due()));
         assertThatThrownBy(() -> planner().move(catalogue.state().require("carts/3"), 1, 4))
-                .hasMessageContainingAll("no room for 30 MiB in its heap", "incoming replicas need 30 MiB");
+                .hasMessageContainingAll("no capacity for 30 MiB in its heap", "incoming replicas need 30 MiB");
         settle();
         assertThat(shares()).endsWith(1);
         assertThat(status().isSettled()).isTrue();
