@@ -268,11 +268,10 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
         for (Member member : members) {
             AddressValidator.require(name, member.address(), 1);
             if (!ids.add(member.id())) {
-                throw new IllegalArgumentException(
-                        name + ": the id " + Long.toUnsignedString(member.id()) + " is there twice");
+                throw new IllegalArgumentException(name + ": duplicate ID " + Long.toUnsignedString(member.id()));
             }
             if (!addresses.add(member.address())) {
-                throw new IllegalArgumentException(name + ": the address " + member.address() + " is there twice");
+                throw new IllegalArgumentException(name + ": duplicate address " + member.address());
             }
             leaders += member.role() == Member.Role.LEADER ? 1 : 0;
             learners += member.role() == Member.Role.LEARNER ? 1 : 0;
@@ -320,7 +319,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
         for (String address : addresses) {
             AddressValidator.require(name, address, 1);
             if (!sorted.add(address)) {
-                throw new IllegalArgumentException(name + ": the address " + address + " is there twice");
+                throw new IllegalArgumentException(name + ": duplicate address " + address);
             }
         }
         settings.mode = new MemberConfiguration.Mode.Founders(List.copyOf(sorted));
@@ -376,15 +375,18 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
         return this;
     }
 
-    /** Sets the timeout for requests that do not specify their own. Must be positive. The default is 5 seconds. */
+    /**
+     * Sets the timeout for requests that do not specify their own. Must be positive and at most one day. The default is
+     * 5 seconds.
+     */
     public RaftBuilder<C, R, S> requestTimeout(Duration value) {
         settings.requestTimeout = positive("requestTimeout", value);
         return this;
     }
 
     /**
-     * Sets the duration of a tick, the time unit for election timeouts and heartbeats. Must be positive and the same on
-     * all members. The default is 100 ms.
+     * Sets the duration of a tick, the time unit for election timeouts and heartbeats. Must be positive, at most one
+     * day, and the same on all members. The default is 100 ms.
      */
     public RaftBuilder<C, R, S> tickInterval(Duration value) {
         settings.tickInterval = positive("tickInterval", value);
@@ -709,7 +711,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
                 earlier == null,
                 "publisher",
                 '"' + topic.name() + '"',
-                "has one already; give each topic one publisher");
+                "already has a publisher; give each topic one publisher");
         settings.publishers = Collections.unmodifiableMap(all);
         return this;
     }

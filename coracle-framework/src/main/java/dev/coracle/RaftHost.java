@@ -583,7 +583,8 @@ public final class RaftHost implements AutoCloseable {
                 RaftException.Kind.STOPPED,
                 RaftException.Certainty.NOT_DONE,
                 null,
-                "the replica of \"" + name + "\" does not run here: back up another host, or use a HostClient. "
+                "the replica of \"" + name
+                        + "\" is not running on this host: back up another host, or use a HostClient. "
                         + HostBackupHeader.LEAVE_OUT,
                 null);
     }
@@ -682,7 +683,9 @@ public final class RaftHost implements AutoCloseable {
         if (lifecycle == null) {
             throw new IllegalArgumentException(
                     "group: \"" + name + "\" is not known; this host declares " + declarations
-                            + (declarations.types().isEmpty() ? "" : ". Call create first, also if another host has"));
+                            + (declarations.types().isEmpty()
+                                    ? ""
+                                    : ". Call create first, even if another host has already created the group"));
         }
         return lifecycle;
     }

@@ -363,7 +363,7 @@ class EffectsTest {
         assertThatThrownBy(() -> builder("a", new Scripted())
                         .publisher(Scripted.NEWS, collector)
                         .publisher(Scripted.NEWS, collector))
-                .hasMessageContaining("has one already");
+                .hasMessageContaining("already has a publisher");
         assertThatThrownBy(() -> Once.key("")).hasMessageStartingWith("key: 0 bytes, must have 1 to 256");
         assertThatThrownBy(() -> Once.key("\ud800")).hasMessageContaining("surrogate");
     }

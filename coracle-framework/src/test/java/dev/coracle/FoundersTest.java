@@ -249,7 +249,7 @@ class FoundersTest {
     void contradictingSettingsAreRefused() {
         assertThatThrownBy(() -> cluster.builder("a").founders()).hasMessageStartingWith("founders: give");
         assertThatThrownBy(() -> cluster.builder("a").founders("a:1", "a:1"))
-                .hasMessageContaining("a:1 is there twice");
+                .hasMessageContaining("duplicate address a:1");
         assertThatThrownBy(cluster.builder("a").founders("a:1").id(2)::start).hasMessageStartingWith("id: 2");
         assertThatThrownBy(cluster.builder("a").founders("a:1").dialect(Dialect.RAFT_RS)::start)
                 .hasMessageContaining("native dialect");

@@ -80,7 +80,8 @@ class HostBackupTest {
         hosts.startThree(HostBackupTest::groups);
         fill(hosts.get(1));
         hosts.get(1).replica("orders", SUM).orElseThrow().close();
-        assertThatThrownBy(() -> bytes(hosts.get(1)::backup)).hasMessageContaining("\"orders\" does not run here");
+        assertThatThrownBy(() -> bytes(hosts.get(1)::backup))
+                .hasMessageContaining("\"orders\" is not running on this host");
         byte[] backup;
         try (HostClient client = HostClient.builder()
                 .addresses(hosts.address(1))

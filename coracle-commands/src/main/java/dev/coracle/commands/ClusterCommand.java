@@ -22,7 +22,6 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
-import picocli.CommandLine.IModelTransformer;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -70,12 +69,10 @@ import picocli.CommandLine.Spec;
             EffectsCommand.class,
             RequireVersionCommand.class
         },
-        modelTransformer = ClusterCommand.Headings.class,
         synopsisSubcommandLabel = "COMMAND")
 public final class ClusterCommand implements Runnable {
 
-    @Spec
-    private CommandSpec spec;
+    private CommandSpec spec = CommandSpec.create();
 
     /** Creates the command with all its subcommands. */
     public ClusterCommand() {}
@@ -85,34 +82,32 @@ public final class ClusterCommand implements Runnable {
         throw new ParameterException(spec.commandLine(), "Missing command");
     }
 
-    /** Groups the subcommands in the help. */
-    static final class Headings implements IModelTransformer {
-        @Override
-        public CommandSpec transform(CommandSpec command) {
-            return new GroupedCommandList()
-                    .group("Monitoring", "status", "watch", "members", "groups", "effects", "verify")
-                    .group("Maintenance and upgrades", "can-stop", "transfer", "snapshot", "require")
-                    .group("Membership", "add", "replace", "remove", "promote", "demote")
-                    .group(
-                            "Backup and recovery",
-                            "backup",
-                            "check-backup",
-                            "restore",
-                            "restore-groups",
-                            "recover",
-                            "recover-group")
-                    .group("Groups on hosts", "create", "delete", "restart", "repair")
-                    .group(
-                            "Replica placement on hosts",
-                            "placement",
-                            "balance",
-                            "drain",
-                            "move",
-                            "cancel-move",
-                            "pause-moves",
-                            "resume-moves")
-                    .applyTo(command);
-        }
+    /** Receives the model from picocli, and groups the subcommands in its help. */
+    @Spec
+    void setSpec(CommandSpec command) {
+        spec = new GroupedCommandList()
+                .group("Monitoring", "status", "watch", "members", "groups", "effects", "verify")
+                .group("Maintenance and upgrades", "can-stop", "transfer", "snapshot", "require")
+                .group("Membership", "add", "replace", "remove", "promote", "demote")
+                .group(
+                        "Backup and recovery",
+                        "backup",
+                        "check-backup",
+                        "restore",
+                        "restore-groups",
+                        "recover",
+                        "recover-group")
+                .group("Groups on hosts", "create", "delete", "restart", "repair")
+                .group(
+                        "Replica placement on hosts",
+                        "placement",
+                        "balance",
+                        "drain",
+                        "move",
+                        "cancel-move",
+                        "pause-moves",
+                        "resume-moves")
+                .applyTo(command);
     }
 
     @Command(

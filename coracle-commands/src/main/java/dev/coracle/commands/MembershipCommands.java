@@ -82,8 +82,8 @@ final class MembershipCommands {
             if (json) {
                 out.println(toJson(reports, problems, lastBackup.join()));
             } else {
-Optional<PlacementStatus> placement = placement(cluster, reports);
-print(reports, problems, placement, out);
+                Optional<PlacementStatus> placement = placement(cluster, reports);
+                print(reports, problems, placement, out);
                 lastBackup
                         .join()
                         .ifPresent(time -> out.printf(

@@ -68,7 +68,7 @@ class MemstoreCommandTest {
         assertThat(err.toString()).contains("mutually exclusive");
         assertThat(run("--raft-addr", "127.0.0.1:8", "--cluster-config", members.toString()))
                 .isEqualTo(2);
-        assertThat(err.toString()).startsWith("--raft-addr: 127.0.0.1:8 is no member of " + members);
+        assertThat(err.toString()).startsWith("--raft-addr: 127.0.0.1:8 is not a member of " + members);
         assertThat(run("--raft-addr", "127.0.0.1:8", "--segment-bytes", "7")).isEqualTo(2);
         assertThat(err.toString()).startsWith("--segment-bytes: 7 must be at least 4096");
         assertThat(run("--raft-addr", "127.0.0.1:8", "--snapshot-entries", "0")).isEqualTo(2);
@@ -92,8 +92,8 @@ class MemstoreCommandTest {
         String data = folder.resolve("data").toString();
         assertThat(run("--raft-addr", "0.0.0.0:8", "--data-dir", data)).isEqualTo(2);
         assertThat(err.toString())
-                .startsWith("--raft-addr: 0.0.0.0:8 stands for every address of this machine: set"
-                        + " --advertise-addr to one that the others can use");
+                .startsWith(
+                        "--raft-addr: 0.0.0.0:8 is a wildcard address: set --advertise-addr to an address that other members can reach");
         assertThat(run("--raft-addr", "127.0.0.1:8", "--peer-addr", "127.0.0.1:8", "--data-dir", data))
                 .isEqualTo(1);
         assertThat(err.toString()).startsWith("memstore: --peer-addr: 127.0.0.1:8 is this node's own address");

@@ -318,14 +318,14 @@ record RaftProperties(
 
     void applyMode(Modes builder, ConfigurableRaftGroup group) {
         if (bootstrap != null && (members != null || join != null)) {
-            throw new IllegalArgumentException(
-                    group.nameOf("bootstrap") + ": " + bootstrap + " must not be given with " + group.nameOf("members")
-                            + " or " + group.nameOf("join") + ", which also say how a member without data begins");
+            throw new IllegalArgumentException(group.nameOf("bootstrap") + ": " + bootstrap + " must not be given with "
+                    + group.nameOf("members") + " or " + group.nameOf("join")
+                    + ", which also determine how a new member finds its cluster");
         }
         if (founders != null && (members != null || bootstrap != null)) {
-            throw new IllegalArgumentException(
-                    group.nameOf("founders") + ": " + founders + " must not be given with " + group.nameOf("members")
-                            + " or " + group.nameOf("bootstrap") + ", which also say how a member without data begins");
+            throw new IllegalArgumentException(group.nameOf("founders") + ": " + founders + " must not be given with "
+                    + group.nameOf("members") + " or " + group.nameOf("bootstrap")
+                    + ", which also determine how a new member finds its cluster");
         }
         // Ignore the "members" property if "join" is set, or if a test has overridden the configuration to run in
         // memory on a random port. The property may come from a shared configuration file, and Spring offers no way to

@@ -164,8 +164,8 @@ class RaftAutoConfigurationTest {
         assertThat(failure("coracle.raft-address=7000", "coracle.in-memory=true"))
                 .isEqualTo("the Raft member failed to start: coracle.raft-address: 7000 must be host:port");
         assertThat(failure("coracle.raft-address=127.0.0.1:0"))
-                .endsWith(": coracle.data-directory: is missing; set it, or set coracle.in-memory"
-                        + " for a member that keeps nothing");
+                .endsWith(
+                        ": coracle.data-directory: is missing; set it, or set coracle.in-memory for a member that persists nothing");
         assertThat(failure("coracle.max-entry-bytes=9MB"))
                 .endsWith(": coracle.max-entry-bytes: 9437184 must be from 1 to 8388608");
         assertThat(failure("coracle.application-version=-1")).contains("coracle.application-version: -1");
@@ -177,7 +177,7 @@ class RaftAutoConfigurationTest {
         assertThat(failure("coracle.founders=127.0.0.1:1", "coracle.members.1=127.0.0.1:2"))
                 .contains("coracle.founders: [127.0.0.1:1] must not be given with coracle.members");
         assertThat(failure("coracle.founders=127.0.0.1:1,127.0.0.1:1"))
-                .contains("coracle.founders: the address 127.0.0.1:1 is there twice");
+                .contains("coracle.founders: duplicate address 127.0.0.1:1");
         assertThat(failure("coracle.founders=")).contains("coracle.founders: give the address of at least one member");
     }
 

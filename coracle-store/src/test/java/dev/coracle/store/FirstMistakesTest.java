@@ -19,7 +19,7 @@ class FirstMistakesTest {
     @Test
     void aMemberWithoutADirectory() {
         assertThatThrownBy(() -> Store.start(member -> member.raftAddress("127.0.0.1:0")))
-                .hasMessage("dataDirectory: is missing; set it, or set inMemory for a member that keeps nothing");
+                .hasMessage("dataDirectory: is missing; set it, or set inMemory for a member that persists nothing");
     }
 
     @Test

@@ -131,7 +131,7 @@ final class ClientLeaderSearch {
                         : CompletableFuture.completedFuture(reply))
                 .thenCompose(reply -> meetsGoal(reply)
                         ? CompletableFuture.completedFuture(reply)
-                        : CompletableFuture.failedFuture(new IOException(reply.address() + " does not lead")));
+                        : CompletableFuture.failedFuture(new IOException(reply.address() + " is not the leader")));
     }
 
     private CompletableFuture<MembersReply> askUnlessFailed(String address) {

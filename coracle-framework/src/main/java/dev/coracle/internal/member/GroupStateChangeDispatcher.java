@@ -89,11 +89,11 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
         worker.execute(() -> {
             long id = node.id();
             if (leader == RawNode.NONE) {
-                log.event("{} knows no leader in term {}", MemberIds.nameOf(id), term);
+                log.event("{} has no leader in term {}", MemberIds.nameOf(id), term);
             } else if (leader == id) {
-                log.event("{} leads in term {}", MemberIds.nameOf(id), term);
+                log.event("{} is the leader in term {}", MemberIds.nameOf(id), term);
             } else {
-                log.event("{} follows {} in term {}", MemberIds.nameOf(id), MemberIds.nameOf(leader), term);
+                log.event("{} follows the leader {} in term {}", MemberIds.nameOf(id), MemberIds.nameOf(leader), term);
             }
             listeners.leaderChanged(node, leader, term);
             if (leader != RawNode.NONE) {

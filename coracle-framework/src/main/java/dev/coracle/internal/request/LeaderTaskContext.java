@@ -115,7 +115,7 @@ public record LeaderTaskContext(
     }
 
     public Failure notLeader(long leader) {
-        return new Failure(Failure.Kind.NOT_LEADER, leader, MemberIds.nameOf(node.id()) + " does not lead");
+        return new Failure(Failure.Kind.NOT_LEADER, leader, MemberIds.nameOf(node.id()) + " is not the leader");
     }
 
     /**

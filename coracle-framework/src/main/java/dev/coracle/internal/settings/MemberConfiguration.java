@@ -393,7 +393,7 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
                 effectsSince == 0 || hasEffects(),
                 "effectsSince",
                 effectsSince,
-                "needs a machine that implements ActiveStateMachine");
+                "needs a state machine that implements ActiveStateMachine");
         require(
                 effectsSince <= applicationVersion,
                 "effectsSince",
@@ -403,7 +403,7 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
                 publishers.isEmpty() || hasEffects() || isHost() || !group.isEmpty(),
                 "publisher",
                 publishers.keySet(),
-                "needs a machine that implements ActiveStateMachine");
+                "needs a state machine that implements ActiveStateMachine");
         require(
                 !hasEffects() || dialect != Dialect.RAFT_RS,
                 "dialect",
@@ -450,8 +450,8 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
                     !AddressValidator.isWildcard(raftAddress),
                     "raftAddress",
                     raftAddress,
-                    "stands for every address of this machine: set " + name("advertiseAddress")
-                            + " to one that the others can use");
+                    "is a wildcard address: set " + name("advertiseAddress")
+                            + " to an address that other members can reach");
         }
         if (isOnDisk()) {
             String rule = "must not be given with a DiskStateMachine, which needs ";
@@ -469,10 +469,10 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
         }
         if (!inMemory && dataDirectory == null) {
             throw new IllegalArgumentException(name("dataDirectory") + ": is missing; set it, or set "
-                    + name("inMemory") + " for a member that keeps nothing");
+                    + name("inMemory") + " for a member that persists nothing");
         }
         if (inMemory) {
-            String rule = "must not be given with " + name("inMemory") + ", which keeps nothing";
+            String rule = "must not be given with " + name("inMemory") + ", which persists nothing";
             require(dataDirectory == null, "dataDirectory", String.valueOf(dataDirectory), rule);
             require(logStore == null, "logStore", String.valueOf(logStore), rule);
             require(!requireData, "requireData", true, rule);

@@ -228,7 +228,7 @@ class DivergenceDetectorTest {
             }
         }
         heartbeat(1, 2, 3);
-        assertThatThrownBy(() -> heartbeat(1, 4, 5)).hasMessageStartingWith("node 1 leads");
+        assertThatThrownBy(() -> heartbeat(1, 4, 5)).hasMessageStartingWith("node 1 is the leader");
     }
 
     @Test

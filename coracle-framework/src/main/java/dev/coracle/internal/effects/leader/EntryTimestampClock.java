@@ -244,8 +244,8 @@ public final class EntryTimestampClock {
             } else if (valid != null && leader == node.id()) {
                 next.propose.accept(calendarMillis + valid.correctionMillis);
             } else {
-                next.reply.failed(
-                        new Failure(Failure.Kind.NOT_LEADER, leader, MemberIds.nameOf(node.id()) + " does not lead"));
+                next.reply.failed(new Failure(
+                        Failure.Kind.NOT_LEADER, leader, MemberIds.nameOf(node.id()) + " is not the leader"));
             }
         }
     }

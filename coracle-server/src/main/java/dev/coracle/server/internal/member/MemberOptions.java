@@ -346,7 +346,7 @@ public abstract class MemberOptions {
         if (origin == null && !requireData) {
             config.requireNone(
                     Concern.MEMBERSHIP,
-                    "an empty member would begin its own cluster: set peer_addr or cluster_config in " + table);
+                    "an empty member would bootstrap its own cluster: set peer_addr or cluster_config in " + table);
         }
     }
 
@@ -438,10 +438,9 @@ public abstract class MemberOptions {
             String listOrFile = String.join(",", origin.members);
             List<Member> members = InitialMembersParser.read("--cluster-config", listOrFile);
             if (members.stream().noneMatch(member -> member.address().equals(advertised))) {
-                throw new IllegalArgumentException(
-                        (advertisedAddress == null ? "--raft-addr" : "--advertise-addr") + ": " + advertised
-                                + " is no member of " + listOrFile + ", must be one of "
-                                + members.stream().map(Member::address).collect(joining(", ")));
+                throw new IllegalArgumentException((advertisedAddress == null ? "--raft-addr" : "--advertise-addr")
+                        + ": " + advertised + " is not a member of " + listOrFile + ", must be one of "
+                        + members.stream().map(Member::address).collect(joining(", ")));
             }
             return builder -> builder.members(members);
         }

@@ -189,9 +189,9 @@ class ConfigTest {
             ip = '127.0.0.1', port = 65536, node_id = 1, role = 'voter'                 | raft.peers[1].port: 65536 must be
             ip = '127.0.0.1', port = 1, node_id = 0, role = 'voter'                     | raft.peers[1].node_id: 0 must be
             ip = '127.0.0.1', port = 1, node_id = -1, role = 'voter'                    | raft.peers[1].node_id: -1 must be
-            ip = '127.0.0.1', port = 1, node_id = 9, role = 'voter'                     | raft.peers[1].node_id: 9 is there twice
+            ip = '127.0.0.1', port = 1, node_id = 9, role = 'voter'                     | raft.peers[1].node_id: 9 is a duplicate
             ip = '127.0.0.1', port = 9, node_id = 1, role = 'voter'                     | raft.peers[1].port: 9 makes 127.0.0.1:9
-            ip = '127.0.0.1', port = 1, node_id = 1, role = 'leader'                    | raft.peers[1].role: "leader" is there twice
+            ip = '127.0.0.1', port = 1, node_id = 1, role = 'leader'                    | raft.peers[1].role: "leader" is a duplicate
             ip = '127.0.0.1', port = 1, node_id = 1, role = 'king'                      | raft.peers[1].role: "king" must be leader, voter
             ip = '127.0.0.1', port = 1, node_id = 1, role = 'voter', name = 'x'         | raft.peers[1].name: unknown key
             """)
