@@ -4,6 +4,7 @@ import static dev.coracle.examples.TillParticipant.PATIENCE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.BackupSummary;
 import dev.coracle.HostClient;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
@@ -24,6 +25,7 @@ import dev.coracle.examples.Account.Open;
 import dev.coracle.examples.Account.Rows;
 import dev.coracle.server.testing.Released;
 import dev.coracle.testsupport.Await;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -115,6 +117,21 @@ class ReleasedEntitiesTest {
             StoppedHost.restore(restored.resolve("h1"), StoppedHost.Source.host(backup));
         }
         checkCluster(restored, 1);
+    }
+
+    @ParameterizedTest(allowZeroInvocations = true)
+    @MethodSource("backups")
+    void aBackupCanBeCheckedAndRehearsed(Path version, String name) throws Exception {
+        expected = Released.unpack(version, "entities", folder);
+        byte[] backup = Files.readAllBytes(folder.resolve(name + ".backup"));
+        assertThat(BackupSummary.check(new ByteArrayInputStream(backup)).groups())
+                .containsAll(SHARDS);
+        Path restored = Files.createDirectory(folder.resolve("restored"));
+        StoppedHost.restore(
+                restored.resolve("h1"),
+                StoppedHost.Source.host(new ByteArrayInputStream(backup)).rehearsal());
+        startHosts(restored, 1, Long.parseLong(expected.remove("time")), host -> host);
+        checkEntities();
     }
 
     private void checkCluster(Path parent, int count) throws Exception {

@@ -57,6 +57,7 @@ class ManualExamplesTest {
         List<Page> pages = Page.all().stream()
                 .filter(page -> page.name().matches("README.md|docs/(guide|reference)/.*"))
                 .filter(page -> selected.isEmpty() || ("/" + page.name()).endsWith("/" + selected + ".md"))
+                .filter(page -> !page.name().equals(S3BackupExampleTest.PAGE))
                 .map(this::withOwnPortAndDirectory)
                 .toList();
         assertThat(pages).as("pages named " + selected).isNotEmpty();

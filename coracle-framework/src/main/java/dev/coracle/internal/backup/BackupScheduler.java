@@ -1,7 +1,6 @@
 package dev.coracle.internal.backup;
 
 import dev.coracle.BackupTarget;
-import dev.coracle.World;
 import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.GroupMemberIdentity;
@@ -9,6 +8,7 @@ import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.MemberTable;
+import dev.coracle.node.Clock;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -53,7 +54,8 @@ public final class BackupScheduler {
     private final Supplier<MemberTable> table;
     private final LastBackupTracker tracker;
     private final RetryAndDeadlineScheduler timer;
-    private final World world;
+    private final Clock clock;
+    private final Executor threads;
 
     private volatile boolean running;
     private volatile long progressNanos;
@@ -72,14 +74,16 @@ public final class BackupScheduler {
             Supplier<MemberTable> table,
             LastBackupTracker tracker,
             RetryAndDeadlineScheduler timer,
-            World world) {
+            Clock clock,
+            Executor threads) {
         this.target = target;
         this.identity = identity;
         this.node = node;
         this.table = table;
         this.tracker = tracker;
         this.timer = timer;
-        this.world = world;
+        this.clock = clock;
+        this.threads = threads;
         interval = settings.backupEvery;
         keep = settings.backupKeep;
         retryNanos = nanoTime();
@@ -102,7 +106,7 @@ public final class BackupScheduler {
         if (running) {
             long idleNanos = nanoTime() - progressNanos;
             long limitNanos = Math.max(MIN_STALL_NANOS, Math.min(interval.toNanos(), MAX_STALL_NANOS));
-            if (idleNanos > limitNanos && warning == null) {
+            if (idleNanos > limitNanos) {
                 warn(
                         "a scheduled backup has made no progress for over " + TimeUnit.NANOSECONDS.toSeconds(limitNanos)
                                 + " s; check the backup storage",
@@ -116,7 +120,7 @@ public final class BackupScheduler {
             progressNanos = nanoTime();
             running = true;
             try {
-                world.threads().runDetached(attempt);
+                threads.execute(attempt);
             } catch (OutOfMemoryError noThread) {
                 attempt.fail(noThread);
                 running = false;
@@ -126,7 +130,7 @@ public final class BackupScheduler {
 
     /** A backup from the future does not postpone the next one, because one of the clocks is wrong. */
     private boolean isDue() {
-        long ageMillis = newestTime == null ? Long.MAX_VALUE : world.timeMillis() - newestTime.toEpochMilli();
+        long ageMillis = newestTime == null ? Long.MAX_VALUE : clock.timeMillis() - newestTime.toEpochMilli();
         return ageMillis >= interval.toMillis() || ageMillis < -Math.min(interval.toMillis(), MAX_CLOCK_SKEW_MILLIS);
     }
 
@@ -142,7 +146,7 @@ public final class BackupScheduler {
     }
 
     private long nanoTime() {
-        return world.clock().nanoTime();
+        return clock.nanoTime();
     }
 
     private final class Attempt implements Runnable {
@@ -165,7 +169,7 @@ public final class BackupScheduler {
                     backUpIfDue();
                 }
                 failures = 0;
-            } catch (Exception | LinkageError | AssertionError | VirtualMachineError e) {
+            } catch (Throwable e) {
                 fail(e);
             } finally {
                 running = false;
@@ -177,6 +181,7 @@ public final class BackupScheduler {
                 warn(
                         "this cluster is a rehearsal, and takes no scheduled backups until `cluster effects --release`",
                         null);
+                retryNanos = nanoTime() + Math.min(interval.toNanos(), START_DELAY_NANOS);
                 return;
             }
             ScheduledBackupListing existing = new ScheduledBackupListing(target, identity, table.get());
@@ -188,7 +193,7 @@ public final class BackupScheduler {
                 return;
             }
             existing.deleteTemporaryFiles();
-            ScheduledBackupName name = existing.nextName(world.timeMillis());
+            ScheduledBackupName name = existing.nextName(clock.timeMillis());
             target.store(name.toString(), this::write);
             if (!complete) {
                 target.delete(name.toString());

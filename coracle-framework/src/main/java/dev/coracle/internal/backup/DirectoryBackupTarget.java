@@ -49,9 +49,15 @@ public record DirectoryBackupTarget(Path directory, LongSupplier logFreeBytes, l
                 file.force(true);
             }
             Files.move(temporary, directory.resolve(name));
-            new FileDisk().syncDirectory(directory);
         } finally {
             Files.deleteIfExists(temporary);
+        }
+        try {
+            new FileDisk().syncDirectory(directory);
+        } catch (IOException e) {
+            // The retry would otherwise count a file that may not be durable.
+            delete(name);
+            throw e;
         }
     }
 

@@ -274,7 +274,15 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
                         directory::usableBytes,
                         DirectoryBackupTarget.RESERVED_BYTES);
         return new BackupScheduler(
-                target, settings, identity, node, () -> membership().table(), lastBackup, timer, world);
+                target,
+                settings,
+                identity,
+                node,
+                () -> membership().table(),
+                lastBackup,
+                timer,
+                world.clock(),
+                world.threads()::runDetached);
     }
 
     private RootGroupMembershipProtocol nativeProtocol() {
