@@ -167,6 +167,10 @@ public final class TestEntities {
      * type does not declare fails the build instead of the deployment. If the file does not exist, or if all changes
      * are allowed, this method writes the current schemas to the file. Commit the file together with the change.
      *
+     * <p>The file also remembers earlier schemas, so this method fails if a declaration is deleted too early. Once
+     * {@link EntityAdmin#migrate} reports that the declarations can be deleted, delete the file's lines that begin with
+     * {@code #earlier}.
+     *
      * @throws AssertionError if the type has an undeclared change. The message shows the declaration to add
      * @throws IllegalArgumentException if the file is not a schema file
      * @throws UncheckedIOException if the file cannot be read or written

@@ -1,5 +1,10 @@
 package dev.coracle.effects;
 
+import dev.coracle.Codec;
+import dev.coracle.internal.records.WrappedRecordCodecs;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +53,11 @@ public interface SchemaRecordingStateMachine {
 
         /** Marks the host as not ready to serve requests, for the given reason. An empty reason removes the mark. */
         void setUnreadyReason(String reason);
+
+        /** Returns the topics for which the host has a publisher. */
+        default List<Topic<?>> topics() {
+            return List.of();
+        }
     }
 
     /**
@@ -85,4 +95,26 @@ public interface SchemaRecordingStateMachine {
      * classes have been recorded in the replicated state. Queries that arrive before then must be retried.
      */
     boolean servesQueries();
+
+    /**
+     * Converts a stored event to the encoding of the codec with which it is published. Called from any thread.
+     *
+     * @throws IllegalArgumentException if the event cannot be converted
+     */
+    default byte[] convertEvent(Topic<?> topic, byte[] event) {
+        return event;
+    }
+
+    /**
+     * Returns the class of a {@link Codec#records} codec, which may be wrapped in {@link Codec#nullable} or
+     * {@link Codec#list}. The result is empty for any other codec.
+     */
+    static Optional<Class<?>> recordClassOf(Codec<?> codec) {
+        return WrappedRecordCodecs.recordClassOf(codec);
+    }
+
+    /** Converts each encoded record in a value of a codec that has a {@linkplain #recordClassOf record class}. */
+    static byte[] mapRecords(Codec<?> codec, byte[] value, UnaryOperator<byte[]> conversion) {
+        return WrappedRecordCodecs.mapRecords(codec, value, conversion);
+    }
 }

@@ -4,12 +4,16 @@ import dev.coracle.RaftException;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.RecordingEffects;
 import dev.coracle.effects.SchemaRecordingStateMachine;
+import dev.coracle.effects.Topic;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.internal.client.EntityAdminClient;
 import dev.coracle.entities.internal.client.EntityClient;
+import dev.coracle.entities.internal.client.EntityExporter;
+import dev.coracle.entities.internal.client.EntityImporter;
 import dev.coracle.entities.internal.client.EntityShardRouter;
+import dev.coracle.entities.internal.client.ExportImportRequestSender;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
@@ -40,6 +44,12 @@ final class RedeployableShard implements EntityShardRouter.Shard {
         byte[] content;
         boolean isAccepted;
         String unreadyReason = "";
+        List<Topic<?>> topics = List.of();
+
+        @Override
+        public List<Topic<?>> topics() {
+            return topics;
+        }
 
         @Override
         public byte[] legacyShape() {
@@ -72,11 +82,12 @@ final class RedeployableShard implements EntityShardRouter.Shard {
         }
     }
 
-    final RecordingEffects<ShardRequest> log = new RecordingEffects<>(Instant.EPOCH);
+    final RecordingEffects<ShardRequest> log;
     private final Queue<LocalCall> calls = new ArrayDeque<>();
     private Instant now = Instant.ofEpochSecond(1_000_000);
 
     final List<Batch.Send> undelivered = new ArrayList<>();
+    final List<Batch.Emit> events = new ArrayList<>();
     final ServiceAndTaskHandlerRegistry services = new ServiceAndTaskHandlerRegistry();
     Directory directory = new Directory();
     InMemoryShard machine;
@@ -84,6 +95,15 @@ final class RedeployableShard implements EntityShardRouter.Shard {
 
     /** Whether callers send their requests as releases before level 9 do. */
     boolean hasOldCallers;
+
+    RedeployableShard() {
+        log = new RecordingEffects<>(Instant.EPOCH);
+    }
+
+    /** Creates an empty shard that continues the log of another, and can therefore take over that shard's rows. */
+    RedeployableShard(RedeployableShard original) {
+        log = original.log;
+    }
 
     /** Starts a version, and returns why the version does not start or lead. A refused version changes nothing. */
     String tryDeploy(EntityType<?> type) {
@@ -130,6 +150,20 @@ final class RedeployableShard implements EntityShardRouter.Shard {
         return new EntityAdminClient(EntityShardRouter.toOne(this));
     }
 
+    byte[] exportFile() throws IOException {
+        ByteArrayOutputStream file = new ByteArrayOutputStream();
+        new EntityExporter(sender(), List::of).writeTo(file, items -> {});
+        return file.toByteArray();
+    }
+
+    void importFile(byte[] file) throws IOException {
+        new EntityImporter(sender(), new ByteArrayInputStream(file), 1).run(true, items -> {});
+    }
+
+    private ExportImportRequestSender sender() {
+        return new ExportImportRequestSender("accounts", EntityShardRouter.toOne(this));
+    }
+
     void advance(Duration time) {
         now = now.plus(time);
         settle();
@@ -150,6 +184,7 @@ final class RedeployableShard implements EntityShardRouter.Shard {
         for (ShardRequest batch;
                 (batch = machine.decide(ShardAccess.turn(calls, now, level)).orElse(null)) != null; ) {
             machine.apply(batch, log);
+            events.addAll(((Batch) batch).events());
             undelivered.addAll(((Batch) batch).messages());
         }
     }

@@ -497,12 +497,16 @@ class SchemaChangesTest {
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContainingAll(".droppedField(Account.class, \"fax\")", "\"notes\"", "\"Book\"");
         TestEntities.checkSchema(Two.TYPE, file);
+        String second = Files.readString(file);
+        assertThatThrownBy(() -> TestEntities.checkSchema(Two.UNDECLARED, file))
+                .hasMessageContainingAll("Account.fax was deleted", "#earlier");
+        Files.writeString(file, second.replaceAll("(?m)^#earlier.*", ""));
         TestEntities.checkSchema(Two.UNDECLARED, file);
-        assertThat(Files.readString(file)).contains("tier").doesNotContain("fax");
+        assertThat(Files.readString(file)).contains("tier").doesNotContain("fax:");
 
-        new Mutations("schema file", 1).read(first.getBytes(UTF_8), 300, 16 << 20, bytes -> {
+        new Mutations("schema file", 1).read(second.getBytes(UTF_8), 300, 16 << 20, bytes -> {
             try {
-                TestEntities.checkSchema(Three.TYPE, Files.write(file, bytes));
+                TestEntities.checkSchema(Two.TYPE, Files.write(file, bytes));
                 return true;
             } catch (IllegalArgumentException | AssertionError refused) {
                 return false;

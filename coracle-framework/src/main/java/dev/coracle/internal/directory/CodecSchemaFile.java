@@ -6,7 +6,9 @@ import dev.coracle.effects.SchemaRecordingStateMachine;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.records.CodecSchema;
 import dev.coracle.internal.records.CodecSchemaMerger;
+import dev.coracle.internal.records.RecordCodec;
 import dev.coracle.internal.records.SchemaCompatibilityChecker;
+import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
@@ -90,13 +92,20 @@ public final class CodecSchemaFile {
      * Their schemas are checked in addition to those of the commands and results.
      *
      * <p>Topics are checked because a new release must decode any events that the previous release left unpublished. On
-     * a host, all of the host's topics are included, because a group may emit events to any of them.
+     * a host, all of the host's topics are included, because a group may emit events to any of them. From level 10,
+     * entities record the schemas of their events themselves.
      */
-    private static Map<String, Codec<?>> furtherCodecsOf(MemberConfiguration<?, ?, ?> settings) {
+    private Map<String, Codec<?>> furtherCodecsOf(MemberConfiguration<?, ?, ?> settings) {
         Map<String, Codec<?>> codecs = new HashMap<>(settings.namedCodecs);
         if (settings.hasEffects()) {
             settings.publishers.forEach((name, publisher) ->
                     codecs.put("topic " + name, publisher.topic().codec()));
+        }
+        if (settings.machine instanceof SchemaRecordingStateMachine
+                && file.directory().member().floor().level() >= CompatibilityVersion.LEVEL_10.level()) {
+            codecs.entrySet()
+                    .removeIf(codec -> codec.getValue() instanceof RecordCodec<?>
+                            && !settings.namedCodecs.containsKey(codec.getKey()));
         }
         return codecs;
     }

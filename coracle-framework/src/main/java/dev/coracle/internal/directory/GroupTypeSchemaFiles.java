@@ -2,6 +2,7 @@ package dev.coracle.internal.directory;
 
 import dev.coracle.StartException;
 import dev.coracle.effects.SchemaRecordingStateMachine;
+import dev.coracle.effects.Topic;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
@@ -107,6 +108,7 @@ public final class GroupTypeSchemaFiles {
         private final SchemaFileIo file;
         private final byte @Nullable [] legacyShape;
         private final boolean isAccepted;
+        private final List<Topic<?>> topics;
         private final String acceptAdvice;
         private byte @Nullable [] content;
         private volatile String unreadyReason = "";
@@ -114,6 +116,9 @@ public final class GroupTypeSchemaFiles {
         Store(SchemaFileIo file, SchemaFileIo shape, MemberConfiguration<?, ?, ?> settings, String id)
                 throws StorageException {
             this.file = file;
+            topics = settings.publishers.values().stream()
+                    .<Topic<?>>map(publisher -> publisher.topic())
+                    .toList();
             isAccepted = settings.acceptsCodecShape(id);
             acceptAdvice = "start once with " + settings.acceptCodecShapeAdvice(id);
             try {
@@ -146,6 +151,11 @@ public final class GroupTypeSchemaFiles {
         @Override
         public boolean isAccepted() {
             return isAccepted;
+        }
+
+        @Override
+        public List<Topic<?>> topics() {
+            return topics;
         }
 
         @Override

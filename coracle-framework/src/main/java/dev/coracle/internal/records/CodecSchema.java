@@ -26,6 +26,7 @@ public record CodecSchema(List<Part> codecs, List<Type> types) {
     static final String NULLABLE = "Codec.nullable";
     static final String LIST = "Codec.list";
 
+    private static final Codec<CodecSchema> CODEC = new RecordCodec<>(CodecSchema.class);
     private static final byte VERSION = 1;
     private static final int HEAD_BYTES = 1 + Integer.BYTES;
 
@@ -88,7 +89,7 @@ public record CodecSchema(List<Part> codecs, List<Type> types) {
     }
 
     public byte[] encode() {
-        byte[] body = new RecordCodec<>(CodecSchema.class).encode(this);
+        byte[] body = CODEC.encode(this);
         return ByteBuffer.allocate(HEAD_BYTES + body.length)
                 .put(VERSION)
                 .putInt(checksum(body))
@@ -106,7 +107,7 @@ public record CodecSchema(List<Part> codecs, List<Type> types) {
         TypeEncodingResolver.require(bytes[0] == VERSION, "its version " + bytes[0] + " must be " + VERSION);
         byte[] body = Arrays.copyOfRange(bytes, HEAD_BYTES, bytes.length);
         TypeEncodingResolver.require(ByteBuffer.wrap(bytes).getInt(1) == checksum(body), "its checksum is wrong");
-        return new RecordCodec<>(CodecSchema.class).decode(body);
+        return CODEC.decode(body);
     }
 
     private static int checksum(byte[] bytes) {

@@ -157,7 +157,7 @@ public final class EntityClient<S> implements Entities<S> {
                     input.apply(type.schema().inline(schema.requests().encode(request)), type.result()),
                     mode,
                     timeout,
-                    answer -> type.result().<R>read(answer.orThrow(), answer));
+                    answer -> type.<R>readResult(answer));
         }
 
         @Override

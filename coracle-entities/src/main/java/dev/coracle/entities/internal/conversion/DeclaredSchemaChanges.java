@@ -40,7 +40,7 @@ public record DeclaredSchemaChanges(
         }
         return with(type -> {
             if (describes(type, owner)) {
-                addFormerName(type, name, formerName);
+                type.addFormerName(name, formerName);
             }
         });
     }
@@ -68,7 +68,7 @@ public record DeclaredSchemaChanges(
                 if (type.field(formerName) != null) {
                     throw stillInUse(formerName, type.name);
                 }
-                addFormerName(type, field.name(), formerName);
+                type.addFormerName(field.name(), formerName);
             }
         });
     }
@@ -115,11 +115,12 @@ public record DeclaredSchemaChanges(
      * types.
      */
     public List<ValueMigration> resolveMigrations() {
-        return migrations.stream()
+        List<ValueMigration> resolved = migrations.stream()
                 .map(migration -> {
                     Codec.Shaped<@Nullable Object> source = Codec.ofType(migration.source);
                     Codec.Shaped<@Nullable Object> target = Codec.ofType(migration.target);
                     return new ValueMigration(
+                            typeOf(source),
                             ValueSchema.of(typeOf(source)),
                             source,
                             ValueSchema.of(typeOf(target)),
@@ -127,16 +128,23 @@ public record DeclaredSchemaChanges(
                             migration.function);
                 })
                 .toList();
+        resolved.forEach(migration -> inherit(migration.target().type, resolved));
+        return resolved;
+    }
+
+    /** Passes a type's renames and drops on to the former classes from which functions lead to that type. */
+    private static void inherit(SchemaTypeNode type, List<ValueMigration> migrations) {
+        for (ValueMigration migration : migrations) {
+            if (migration.produces(type)
+                    && migration.input().kind.equals(type.kind)
+                    && migration.inheritDeclarations(type)) {
+                inherit(migration.input(), migrations);
+            }
+        }
     }
 
     private DeclaredSchemaChanges with(Consumer<SchemaTypeNode> annotation) {
         return new DeclaredSchemaChanges(append(annotations, annotation), formerTables, formerTasks, migrations);
-    }
-
-    private static void addFormerName(SchemaTypeNode type, String name, String formerName) {
-        type.fields.replaceAll(field -> field.name().equals(name)
-                ? new SchemaTypeNode.Field(name, field.type(), append(field.formerNames(), formerName), false)
-                : field);
     }
 
     private static boolean describes(SchemaTypeNode type, Class<?> recordOrEnum) {

@@ -1,9 +1,9 @@
 package dev.coracle.entities.internal.conversion;
 
 import dev.coracle.entities.internal.conversion.SchemaTypeNode.Field;
+import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -12,9 +12,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,14 +47,40 @@ public final class SchemaToSchemaValueConverter {
         Object apply(@Nullable Object value);
     }
 
+    /**
+     * The way in which one written type is converted.
+     *
+     * @param input the first function's input, or the reader's type if there is no function
+     * @param targets maps the name of a written field to its field in {@code input}
+     */
+    record Route(List<ValueMigration> functions, SchemaTypeNode input, Map<String, Field> targets) {}
+
     /** One message per schema change that the application has not declared. Each says what to declare. */
     public final Set<String> problems = new LinkedHashSet<>();
 
-    /**
-     * Maps each field that is assumed to be renamed, judging by its position and type, to a warning. The keys have the
-     * form {@code Type.field}.
-     */
-    public final Map<String, String> assumedRenames = new LinkedHashMap<>();
+    /** The fields that are assumed to be renamed, judging by their position and type, by {@code Type.field}. */
+    public final Map<String, ReplacedField> assumedRenames = new LinkedHashMap<>();
+
+    /** The fields that were replaced in their position, whether or not a rename is assumed. */
+    public final Set<ReplacedField> replacedFields = new LinkedHashSet<>();
+
+    /** One message per type that may have passed a function which the reader lacks. Only a shard's history can tell. */
+    public final Set<String> possiblyNewer = new LinkedHashSet<>();
+
+    /** One message per type that equals the reader's type, but also fits a function's input. */
+    public final Set<String> possiblyOlder = new LinkedHashSet<>();
+
+    /** The functions that this conversion applies, in the form of {@link ConversionFacts#functions}. */
+    public final Map<String, String> functions = new TreeMap<>();
+
+    /** The fields that get a default other than null, in the form of {@link ConversionFacts#addedFields}. */
+    public final Map<String, String> addedFields = new TreeMap<>();
+
+    /** The names of the written types whose first function takes a copy of exactly that type. */
+    public final Set<String> exactInputs = new HashSet<>();
+
+    /** The names of the written types that occur outside of dropped fields. */
+    public final Set<String> convertedTypes = new HashSet<>();
 
     /**
      * The types and fields of the source schema that the application has declared as renamed, dropped or migrated. Each
@@ -66,7 +94,14 @@ public final class SchemaToSchemaValueConverter {
      */
     public final Set<String> unknownFields = new TreeSet<>();
 
-    private final Mode mode;
+    final SchemaTypeNode writer;
+    final SchemaTypeNode reader;
+    final Mode mode;
+
+    private final ConversionFacts facts;
+    private final Map<List<SchemaTypeNode>, List<ValueMigration>> paths = new HashMap<>();
+    private final Map<List<SchemaTypeNode>, Map<String, Field>> targets = new HashMap<>();
+
     private final List<ValueMigration> migrations;
     private final Map<List<SchemaTypeNode>, Step> steps = new HashMap<>();
 
@@ -74,7 +109,7 @@ public final class SchemaToSchemaValueConverter {
      * The pairs of types that {@code passesTrial} is currently comparing. Prevents endless recursion on recursive
      * types.
      */
-    private final Set<List<SchemaTypeNode>> trials;
+    private final Set<List<Object>> trials;
 
     private final Step root;
     private boolean isPositional = true;
@@ -82,7 +117,12 @@ public final class SchemaToSchemaValueConverter {
 
     public SchemaToSchemaValueConverter(
             SchemaTypeNode from, SchemaTypeNode to, Mode mode, List<ValueMigration> migrations) {
-        this(from, to, mode, migrations, new HashSet<>());
+        this(from, to, mode, migrations, ConversionFacts.NONE);
+    }
+
+    public SchemaToSchemaValueConverter(
+            SchemaTypeNode from, SchemaTypeNode to, Mode mode, List<ValueMigration> migrations, ConversionFacts facts) {
+        this(from, to, mode, migrations, facts, new HashSet<>());
     }
 
     private SchemaToSchemaValueConverter(
@@ -90,11 +130,31 @@ public final class SchemaToSchemaValueConverter {
             SchemaTypeNode to,
             Mode mode,
             List<ValueMigration> migrations,
-            Set<List<SchemaTypeNode>> trials) {
+            ConversionFacts facts,
+            Set<List<Object>> trials) {
+        writer = from;
+        reader = to;
+        this.facts = facts;
         this.mode = mode;
         this.migrations = migrations;
         this.trials = trials;
-        root = step(from, to, null, to.name);
+        root = trials.isEmpty() ? step(from, to, null, to.name) : byName(from, to, null, to.name);
+    }
+
+    Route routeOf(SchemaTypeNode from, SchemaTypeNode to) {
+        List<ValueMigration> path = paths.getOrDefault(List.of(from, to), List.of());
+        SchemaTypeNode input = path.isEmpty() ? to : path.get(0).input();
+        return new Route(path, input, targets.getOrDefault(List.of(from, input), Map.of()));
+    }
+
+    public boolean hasFunctionFor(SchemaTypeNode result) {
+        return paths.values().stream()
+                .anyMatch(path -> path.get(path.size() - 1).produces(result));
+    }
+
+    /** Returns true if a conversion between the same schemas, but with other facts, gives the same results. */
+    public boolean hasSameEffect(SchemaToSchemaValueConverter other) {
+        return paths.equals(other.paths) && addedFields.equals(other.addedFields) && problems.equals(other.problems);
     }
 
     /**
@@ -139,16 +199,76 @@ public final class SchemaToSchemaValueConverter {
     }
 
     private Step newStep(SchemaTypeNode from, SchemaTypeNode to, @Nullable SchemaTypeNode owner, String place) {
-        ValueMigration migration = findMigration(from, to);
-        if (migration != null) {
-            return migrate(from, migration);
-        }
-        isComplete &= from.migratedFrom.containsAll(to.migratedFrom);
-        if (isMigratedFrom(from, to)) {
+        convertedTypes.add(from.name);
+        MigrationSelector selector = new MigrationSelector(
+                from, to, migrations, (written, input) -> fits(written, input, Mode.DECLARED_ONLY));
+        MigrationSelector.Selection selection = selector.select(migration -> isRecordedFor(from, migration));
+        if (!selection.isDetermined()) {
+            SchemaTypeNode input = selection.path().get(0).input();
+            List<String> advice = new ArrayList<>();
+            passesTrial(from, input, Mode.DECLARED_ONLY, trial -> advice.addAll(trial.problems));
             return incompatible(
-                    place + " was migrated by a newer version",
-                    "Deploy that version again, or declare the fields that were renamed or dropped after it");
+                    "It is not determined whether " + from.describe() + " needs the function from " + input.name + ". "
+                            + (advice.isEmpty()
+                                    ? DeclarationAdvice.directFunction(from, to)
+                                    : String.join(". ", advice)),
+                    "You can also run `coracle entities migrate` with the previous version first");
         }
+        if (!selection.path().isEmpty()) {
+            return migrate(from, to, selection.path());
+        }
+        if (selector.fitsUnlistedFunction()) {
+            possiblyOlder.add(DeclarationAdvice.beforeOrAfterFunction(from, to));
+        }
+        isComplete &= !to.hasFunctionUnknownTo(from);
+        if (isOutdated(from, to)) {
+            passesTrial(from, to, mode, trial -> problems.addAll(trial.problems));
+            return migratedByNewerVersion(place);
+        }
+        noteIfPossiblyNewer(from, to);
+        return byName(from, to, owner, place);
+    }
+
+    private boolean isRecordedFor(SchemaTypeNode from, ValueMigration migration) {
+        return facts.functions().containsKey(from.name)
+                && migration.key().equals(facts.functions().get(from.name))
+                && passesTrial(
+                        from,
+                        migration.input(),
+                        mode,
+                        trial -> trial.problems.isEmpty() && trial.assumedRenames.isEmpty());
+    }
+
+    /** Returns true if a function has replaced the reader's type. A version that has deleted the function would fit. */
+    private boolean isOutdated(SchemaTypeNode from, SchemaTypeNode to) {
+        return (facts.outdatedTypes().contains(to.name) && !(to.isScalar() && from.name.equals(to.name)))
+                || (from.hasFunctionUnknownTo(to)
+                        && from.kind.equals(to.kind)
+                        && (from.isMigratedFrom(to) || !fits(from, to, mode)));
+    }
+
+    private void noteIfPossiblyNewer(SchemaTypeNode from, SchemaTypeNode to) {
+        boolean mayBeInput = from.mayBeMigratedFrom(to);
+        boolean mayBeNextOutput = to.hasAmbiguousSignature()
+                && from.migratedFrom.contains(to.signature())
+                && (!fits(from, to, Mode.DECLARED_ONLY)
+                        || !ValueMigration.keyOf(from).equals(ValueMigration.keyOf(to)));
+        if (from.kind.equals(to.kind) && (mayBeInput || mayBeNextOutput) && !from.hasSameStructure(to)) {
+            possiblyNewer.add(from.describe()
+                    + " may have been migrated by a newer version. Finish the upgrade, or restore the migrate declaration for "
+                    + to.name);
+        }
+    }
+
+    private Step migratedByNewerVersion(String place) {
+        return incompatible(
+                place + " was migrated by a newer version",
+                "Deploy that version again, or declare the changes that were made after it. To reuse a name that a"
+                        + " function has removed, first deploy without the function, and run `coracle entities migrate`");
+    }
+
+    /** Converts a type without a function. Its nested types may still have functions. */
+    private Step byName(SchemaTypeNode from, SchemaTypeNode to, @Nullable SchemaTypeNode owner, String place) {
         if (from.kind.equals("Void") || (to.kind.equals("Void") && mode == Mode.LENIENT)) {
             isPositional &= from.kind.equals("Void");
             return value -> null;
@@ -161,7 +281,7 @@ public final class SchemaToSchemaValueConverter {
         String change = place + " has changed from " + from + " to " + to;
         if (from.kind.equals(SchemaTypeNode.OPTIONAL) && !from.kind.equals(to.kind)) {
             isPositional = false;
-            problems.add(change + ". " + migrateAdvice(from, to, owner));
+            problems.add(change + ". " + DeclarationAdvice.migrate(from, to, owner));
             Step element = step(from.fields.get(0).type(), to, owner, place);
             return value -> element.apply(value instanceof List<?> list && !list.isEmpty() ? list.get(0) : null);
         }
@@ -170,14 +290,14 @@ public final class SchemaToSchemaValueConverter {
                 && (NumberConversion.widens(from, to) || NumberConversion.widens(to, from))) {
             isPositional &= from.kind.equals(to.kind);
             if (!NumberConversion.widens(from, to) || (to.isPrimitive() && !from.isPrimitive())) {
-                problems.add(change + ". " + migrateAdvice(from, to, owner));
+                problems.add(change + ". " + DeclarationAdvice.migrate(from, to, owner));
             }
             return value -> value != null
                     ? NumberConversion.convert(value, from, to)
                     : to.isPrimitive() ? fail(place + " is null, which the type " + to + " cannot hold") : null;
         }
         if (!from.kind.equals(to.kind)) {
-            return incompatible(change, migrateAdvice(from, to, owner));
+            return incompatible(change, DeclarationAdvice.migrate(from, to, owner));
         }
         return skippingNull(
                 from.isChoice()
@@ -196,8 +316,52 @@ public final class SchemaToSchemaValueConverter {
             for (Object element : (List<?>) value) {
                 converted.add(parts.get(converted.size() % parts.size()).apply(element));
             }
+            if (parts.size() == 2) {
+                requireDistinctKeys(converted, to, place);
+            }
             return converted;
         };
+    }
+
+    private static void requireDistinctKeys(List<@Nullable Object> keysAndValues, SchemaTypeNode map, String place) {
+        boolean isSorted = !map.name.equals(map.kind);
+        Set<@Nullable Object> keys = new HashSet<>();
+        for (int i = 0; i < keysAndValues.size(); i += 2) {
+            Object key = keysAndValues.get(i);
+            if (!keys.add(isSorted && key instanceof BigDecimal number ? number.stripTrailingZeros() : key)) {
+                fail("two keys of " + place + " convert to " + key
+                        + ". Merge their values in a migrate function for the record that contains the map");
+            }
+        }
+    }
+
+    /** Returns the value of a field that the written type lacks: the default of the type with which it was added. */
+    private Step addedField(SchemaTypeNode from, Field target) {
+        SchemaTypeNode type = target.type();
+        String place = from.name + "." + target.name();
+        String original = Stream.concat(Stream.of(target.name()), target.formerNames().stream())
+                .map(name -> facts.addedFields().get(from.name + "." + name))
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElse("");
+        SchemaTypeNode first = original.equals(type.withoutOptional().kind)
+                ? type.withoutOptional()
+                : new SchemaTypeNode(original, original);
+        if (type.isPrimitive() || (type.defaultValue() != null && !type.kind.equals(SchemaTypeNode.OPTIONAL))) {
+            addedFields.put(place, type.isPrimitive() ? type.name : type.kind);
+        } else if (first.defaultValue() != null) {
+            SchemaToSchemaValueConverter widening = new SchemaToSchemaValueConverter(first, type, mode, migrations);
+            if (widening.problems.isEmpty()) {
+                isPositional = false;
+                addedFields.put(place, original);
+                return absent -> widening.root.apply(first.defaultValue());
+            }
+        }
+        return absent -> type.defaultValue();
+    }
+
+    private void noteTarget(SchemaTypeNode from, SchemaTypeNode to, Field source, Field target) {
+        targets.computeIfAbsent(List.of(from, to), pair -> new HashMap<>()).put(source.name(), target);
     }
 
     private Function<Object, @Nullable Object> fields(SchemaTypeNode from, SchemaTypeNode to) {
@@ -209,8 +373,9 @@ public final class SchemaToSchemaValueConverter {
             if (source == null) {
                 isComplete = false;
                 isPositional &= i >= from.fields.size();
-                getters.add(values -> target.type().defaultValue());
+                getters.add(addedField(from, target)::apply);
             } else {
+                noteTarget(from, to, source, target);
                 int index = from.fields.indexOf(source);
                 isPositional &= index == i;
                 Step field = step(source.type(), target.type(), to, to.name + "." + target.name());
@@ -239,7 +404,7 @@ public final class SchemaToSchemaValueConverter {
         for (int i = 0; i < sources.size(); i++) {
             Field target = to.fields.get(i);
             for (Field source : from.fields) {
-                if (sources.get(i) == null && !sources.contains(source) && matches(from, source, target)) {
+                if (sources.get(i) == null && !sources.contains(source) && matches(from, source, to, target)) {
                     sources.set(i, source);
                 }
             }
@@ -249,29 +414,34 @@ public final class SchemaToSchemaValueConverter {
             Field target = to.fields.get(i);
             if (sources.get(i) == null
                     && !sources.contains(source)
-                    && mode != Mode.DECLARED_ONLY
                     && !source.isRemoved()
                     && !to.droppedFields.contains(source.name())
-                    && !from.droppedFields.contains(target.name())
-                    && passesTrial(
-                            source.type(), target.type(), Mode.STRICT, SchemaToSchemaValueConverter::isPositional)) {
-                sources.set(i, source);
-                assumedRenames.put(
-                        from.name + "." + source.name(),
-                        to.name + "." + target.name() + " takes the values of the former field " + source.name()
-                                + ", because it has that field's position and type. If the field was renamed, add "
-                                + renamedField(to, source.name(), target.name()) + ". Otherwise add "
-                                + droppedField(to, source));
+                    && !from.droppedFields.contains(target.name())) {
+                ReplacedField replaced = new ReplacedField(from.name, source.name(), to.name, target.name());
+                replacedFields.add(replaced);
+                if (mode != Mode.DECLARED_ONLY
+                        && passesTrial(
+                                source.type(),
+                                target.type(),
+                                Mode.STRICT,
+                                trial -> trial.hasSameEncoding(source, target))) {
+                    sources.set(i, source);
+                    assumedRenames.put(from.name + "." + source.name(), replaced);
+                }
             }
         }
         return sources;
     }
 
-    private boolean matches(SchemaTypeNode from, Field source, Field target) {
+    /** The reader's declarations take precedence over the writer's, whose former names the reader may have reused. */
+    private boolean matches(SchemaTypeNode from, Field source, SchemaTypeNode to, Field target) {
         if (target.formerNames().contains(source.name())) {
             declarations.add(from.kind.equals(SchemaTypeNode.SEALED) ? source.name() : from.name + "." + source.name());
+            return true;
         }
-        return source.matches(target);
+        return source.matches(target)
+                && !to.droppedFields.contains(source.name())
+                && to.fields.stream().noneMatch(other -> other.formerNames().contains(source.name()));
     }
 
     /** Returns true if the values of a field that the reader does not have may be discarded. */
@@ -286,8 +456,13 @@ public final class SchemaToSchemaValueConverter {
         }
         if (!field.isRemoved()) {
             unknownFields.add(from.name + "." + field.name());
-            problems.add(to.name + "." + field.name() + " was removed. To drop its data, add " + droppedField(to, field)
-                    + ". If the field was renamed, add " + renamedField(to, field.name(), "NEW_NAME"));
+            String newName = replacedFields.stream()
+                    .filter(each -> each.formerType().equals(from.name)
+                            && each.formerName().equals(field.name()))
+                    .map(ReplacedField::name)
+                    .findFirst()
+                    .orElse("NEW_NAME");
+            problems.add(DeclarationAdvice.removedField(to.name, field.name(), newName));
         }
         return false;
     }
@@ -299,7 +474,7 @@ public final class SchemaToSchemaValueConverter {
         for (Field source : from.fields) {
             Field target = to.field(source.name());
             for (Field other : to.fields) {
-                if (target == null && matches(from, source, other)) {
+                if (target == null && matches(from, source, to, other)) {
                     target = other;
                     isPositional = false;
                 }
@@ -307,6 +482,7 @@ public final class SchemaToSchemaValueConverter {
             if (target == null) {
                 options.put(source.name(), removedOption(source, from, to));
             } else {
+                noteTarget(from, to, source, target);
                 String name = target.name();
                 Step content = isEnum ? value -> name : step(source.type(), target.type(), null, name);
                 options.put(
@@ -322,72 +498,59 @@ public final class SchemaToSchemaValueConverter {
     private Step removedOption(Field source, SchemaTypeNode from, SchemaTypeNode to) {
         for (ValueMigration migration : migrations) {
             if (migration.source().type.name.equals(source.name()) && migration.produces(to)) {
-                return migrate(source.type(), migration);
+                Step toInput = step(source.type(), migration.input(), null, source.name());
+                return applying(source.type(), toInput, List.of(migration));
             }
         }
         String name = source.name();
         if (!source.isRemoved()) {
-            problems.add(
-                    from.kind.equals(SchemaTypeNode.ENUM)
-                            ? to.name + "." + name + " was removed. If the constant was renamed, add .renamedConstant("
-                                    + to.name + ".NEW_NAME, \"" + name + "\"). Otherwise: "
-                                    + migrateAdvice(from, to, to)
-                            : name + " was removed from " + to.name + ". If the class was renamed, add"
-                                    + " .renamedClass(NewName.class, \"" + name
-                                    + "\"). Otherwise keep the class outside"
-                                    + " of " + to.name + ", and add .migrate(" + name + ".class, " + to.name
-                                    + ".class, old -> ...)");
+            problems.add(DeclarationAdvice.removedOption(name, from, to));
         }
         return value -> fail(to.name + " has no " + name + " in this version");
     }
 
-    /**
-     * Returns the application's conversion function between the two types, or null if none applies. Prefers a function
-     * whose input type has the same structure as the written type.
-     */
-    private @Nullable ValueMigration findMigration(SchemaTypeNode from, SchemaTypeNode to) {
-        return migrations.stream()
-                .filter(migration -> migration.produces(to)
-                        && !from.hasSameStructure(to)
-                        && !from.migratedFrom.contains(migration.source().type.signature())
-                        && passesTrial(
-                                from, migration.source().type, Mode.DECLARED_ONLY, trial -> trial.problems.isEmpty()))
-                .min(Comparator.comparing((ValueMigration migration) -> !from.hasSameStructure(migration.source().type))
-                        .thenComparingInt(
-                                migration -> migration.source().type.fields.size()))
-                .orElse(null);
+    private Step migrate(SchemaTypeNode from, SchemaTypeNode to, List<ValueMigration> path) {
+        SchemaTypeNode input = path.get(0).input();
+        if (from.isDescribedBy(input, to)) {
+            exactInputs.add(from.name);
+        } else if (!from.isScalar() && fits(from, to, Mode.DECLARED_ONLY) && fits(to, from, Mode.DECLARED_ONLY)) {
+            possiblyNewer.add(DeclarationAdvice.beforeOrAfterFunction(from, to));
+        } else if (from.hasFunctionUnknownTo(input)) {
+            noteIfPossiblyNewer(from, to);
+        }
+        paths.put(List.of(from, to), path);
+        functions.putIfAbsent(from.name, path.get(0).key());
+        return applying(from, byName(from, input, null, from.name), path);
     }
 
-    private Step migrate(SchemaTypeNode from, ValueMigration migration) {
+    private Step applying(SchemaTypeNode from, Step toInput, List<ValueMigration> path) {
         isPositional = false;
         declarations.add(from.name);
-        Step toSource = step(from, migration.source().type, null, from.name);
-        return skippingNull(value -> migration.apply(Objects.requireNonNull(toSource.apply(value))));
+        return skippingNull(value -> {
+            Object converted = toInput.apply(value);
+            for (ValueMigration migration : path) {
+                converted = migration.apply(Objects.requireNonNull(converted));
+            }
+            return converted;
+        });
     }
 
-    /**
-     * Returns true if the reader is outdated: the value was written by a newer application version, which migrates the
-     * reader's type to the written type. A migration cannot be reversed. Returns false for a reader that has, or
-     * declares as dropped, every written field. Such a reader is a newer version that has deleted the migration.
-     */
-    private static boolean isMigratedFrom(SchemaTypeNode from, SchemaTypeNode to) {
-        boolean lacksField = from.kind.equals(SchemaTypeNode.RECORD)
-                && from.fields.stream()
-                        .anyMatch(field -> !to.droppedFields.contains(field.name())
-                                && to.fields.stream().noneMatch(field::matches));
-        boolean differs =
-                !from.signature().equals(to.signature()) && Collections.disjoint(from.fieldNames(), to.droppedFields);
-        return from.migratedFrom.stream()
-                .filter(source -> !to.migratedFrom.contains(source))
-                .anyMatch(source -> lacksField || (differs && source.containsAll(to.signature())));
+    private boolean hasSameEncoding(Field source, Field target) {
+        step(source.type(), target.type(), null, target.name());
+        return isPositional;
     }
 
+    private boolean fits(SchemaTypeNode from, SchemaTypeNode to, Mode trialMode) {
+        return passesTrial(from, to, trialMode, trial -> trial.problems.isEmpty());
+    }
+
+    /** Tests a separate conversion of two types by name, which leaves this conversion unchanged. */
     private boolean passesTrial(
             SchemaTypeNode from, SchemaTypeNode to, Mode trialMode, Predicate<SchemaToSchemaValueConverter> test) {
         if (!trials.add(List.of(from, to))) {
             return true;
         }
-        boolean passes = test.test(new SchemaToSchemaValueConverter(from, to, trialMode, migrations, trials));
+        boolean passes = test.test(new SchemaToSchemaValueConverter(from, to, trialMode, migrations, facts, trials));
         trials.remove(List.of(from, to));
         return passes;
     }
@@ -405,22 +568,5 @@ public final class SchemaToSchemaValueConverter {
 
     private static Object fail(String reason) {
         throw new IllegalArgumentException(reason);
-    }
-
-    private static String migrateAdvice(SchemaTypeNode from, SchemaTypeNode to, @Nullable SchemaTypeNode owner) {
-        if (owner == null && from.isScalar()) {
-            return "Add .migrate(" + from.name + ".class, " + to.name + ".class, old -> ...)";
-        }
-        String name = (owner == null ? to : owner).name;
-        return "Keep the old class as " + name + "V1, and add .migrate(" + name + "V1.class, " + name
-                + ".class, old -> ...)";
-    }
-
-    private static String renamedField(SchemaTypeNode owner, String formerName, String name) {
-        return ".renamedField(" + owner.name + ".class, \"" + formerName + "\", \"" + name + "\")";
-    }
-
-    private static String droppedField(SchemaTypeNode owner, Field field) {
-        return ".droppedField(" + owner.name + ".class, \"" + field.name() + "\")";
     }
 }

@@ -1,11 +1,14 @@
 package dev.coracle.entities.internal.conversion;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,6 +82,93 @@ public final class SchemaTypeNode {
         return fields.stream().map(Field::name).toList();
     }
 
+    void addFormerName(String fieldName, String formerName) {
+        fields.replaceAll(field -> field.name.equals(fieldName)
+                ? new Field(
+                        fieldName,
+                        field.type,
+                        Stream.concat(field.formerNames.stream(), Stream.of(formerName))
+                                .toList(),
+                        false)
+                : field);
+    }
+
+    /** Returns this type and all types that are nested in it. */
+    public Set<SchemaTypeNode> reachableTypes() {
+        return SchemaSerializer.indexesOf(this).keySet();
+    }
+
+    SchemaTypeNode withoutOptional() {
+        return kind.equals(OPTIONAL) ? fields.get(0).type : this;
+    }
+
+    /** Returns the type's name and fields, for error messages. */
+    public String describe() {
+        return isScalar() || isContainer()
+                ? toString()
+                : presentFields().stream()
+                        .map(field -> isChoice() ? field.name : field.type + " " + field.name)
+                        .collect(Collectors.joining(", ", name + "(", ")"));
+    }
+
+    public boolean hasFunctions() {
+        return !migratedFrom.isEmpty();
+    }
+
+    public boolean hasFunctionUnknownTo(SchemaTypeNode other) {
+        return !other.migratedFrom.containsAll(migratedFrom);
+    }
+
+    /** Returns true if a function has kept the signature, so that schemas list it just like the next function. */
+    boolean hasAmbiguousSignature() {
+        return hasFunctions() && migratedFrom.contains(signature());
+    }
+
+    /**
+     * Returns true if the fields show that a function has replaced the other type with this one. A type that has or
+     * drops all fields of this one may instead be a newer version, which has deleted the function.
+     */
+    public boolean isMigratedFrom(SchemaTypeNode other) {
+        if (!hasFunctionUnknownTo(other)) {
+            return false;
+        }
+        boolean lacksField = kind.equals(RECORD)
+                && fields.stream()
+                        .anyMatch(field -> !other.droppedFields.contains(field.name)
+                                && other.fields.stream().noneMatch(field::matches));
+        boolean differs =
+                !signature().equals(other.signature()) && Collections.disjoint(fieldNames(), other.droppedFields);
+        return lacksField || (differs && listsAsInput(other));
+    }
+
+    /** Returns true if the other type could precede a function that has only removed or narrowed fields. */
+    boolean mayBeMigratedFrom(SchemaTypeNode other) {
+        for (List<String> input : migratedFrom) {
+            if (!other.migratedFrom.contains(input)
+                    && input.containsAll(signature())
+                    && Collections.disjoint(fieldNames(), other.droppedFields)
+                    && other.fields.stream().anyMatch(field -> mayHaveChanged(field, input))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean mayHaveChanged(Field field, List<String> input) {
+        boolean removesFields = input.size() > fields.size();
+        return fields.stream()
+                .filter(field::matches)
+                .findFirst()
+                .map(own -> !removesFields && !own.type.hasSameStructure(field.type))
+                .orElse(removesFields);
+    }
+
+    /** Returns true if this type has a function that the other type lacks, and whose input has the other's fields. */
+    private boolean listsAsInput(SchemaTypeNode other) {
+        return migratedFrom.stream()
+                .anyMatch(input -> !other.migratedFrom.contains(input) && input.containsAll(other.signature()));
+    }
+
     /** Returns the sorted names and types of the fields, which identify a type regardless of its own name. */
     List<String> signature() {
         return fields.stream()
@@ -131,11 +221,26 @@ public final class SchemaTypeNode {
 
     /** Returns true if both types have the same fields throughout. Class names and removed fields are ignored. */
     public boolean hasSameStructure(SchemaTypeNode other) {
-        return hasSameStructure(other, new HashSet<>());
+        return hasSameStructure(other, Set.of(), new HashSet<>());
     }
 
-    private boolean hasSameStructure(SchemaTypeNode other, Set<List<SchemaTypeNode>> assumed) {
-        if (!assumed.add(List.of(this, other))) {
+    /**
+     * Returns true if a function's input class is a copy of this type. The nested classes that the input shares with the
+     * current type are not compared, because they keep changing.
+     */
+    boolean isDescribedBy(SchemaTypeNode input, SchemaTypeNode current) {
+        Set<SchemaTypeNode> currentTypes = current.reachableTypes();
+        Set<SchemaTypeNode> shared = input.reachableTypes().stream()
+                .filter(type -> !type.equals(input) && !type.isScalar() && !type.isContainer())
+                .filter(type -> currentTypes.stream()
+                        .anyMatch(other -> other.name.equals(type.name) && other.hasSameStructure(type)))
+                .collect(Collectors.toSet());
+        return hasSameStructure(input, shared, new HashSet<>());
+    }
+
+    private boolean hasSameStructure(
+            SchemaTypeNode other, Set<SchemaTypeNode> skipped, Set<List<SchemaTypeNode>> assumed) {
+        if (skipped.contains(other) || !assumed.add(List.of(this, other))) {
             return true;
         }
         List<Field> own = presentFields();
@@ -144,7 +249,7 @@ public final class SchemaTypeNode {
                 kind.equals(other.kind) && own.size() == others.size() && (!isScalar() || name.equals(other.name));
         for (int i = 0; isSame && i < own.size(); i++) {
             isSame = own.get(i).name.equals(others.get(i).name)
-                    && own.get(i).type.hasSameStructure(others.get(i).type, assumed);
+                    && own.get(i).type.hasSameStructure(others.get(i).type, skipped, assumed);
         }
         return isSame;
     }

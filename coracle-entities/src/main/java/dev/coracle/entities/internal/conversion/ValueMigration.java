@@ -1,19 +1,76 @@
 package dev.coracle.entities.internal.conversion;
 
 import dev.coracle.Codec;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** An application's function that converts the values of a former type, together with the codecs of both types. */
+/**
+ * An application's function that converts the values of a former type, together with the codecs of both types.
+ *
+ * @param input the source type, together with the declarations that it inherits from later versions of the type
+ */
 public record ValueMigration(
+        SchemaTypeNode input,
         ValueSchema source,
         Codec<@Nullable Object> sourceCodec,
         ValueSchema target,
         Codec<@Nullable Object> targetCodec,
         Function<Object, ?> function) {
 
-    boolean produces(SchemaTypeNode type) {
+    /** Identifies this function across versions by its input's fields. Class names and nested records may change. */
+    String key() {
+        return keyOf(input);
+    }
+
+    static String keyOf(SchemaTypeNode input) {
+        String fields = input.fields.stream()
+                .map(field -> field.name() + ":" + outline(field.type()))
+                .sorted()
+                .collect(Collectors.joining(","));
+        return Long.toHexString(ValueSchema.hash((outline(input) + fields).getBytes(StandardCharsets.UTF_8)));
+    }
+
+    private static String outline(SchemaTypeNode type) {
+        return type.isContainer()
+                ? type.kind
+                        + type.fields.stream()
+                                .map(field -> outline(field.type()))
+                                .toList()
+                : type.isScalar() ? type.name : type.kind;
+    }
+
+    /** Applies a later type's renames and drops to the input. Returns true if that has added a declaration. */
+    boolean inheritDeclarations(SchemaTypeNode later) {
+        boolean isChanged = false;
+        for (SchemaTypeNode.Field field : later.fields) {
+            List<String> names = input.fieldNames().stream()
+                    .filter(name ->
+                            name.equals(field.name()) || field.formerNames().contains(name))
+                    .toList();
+            for (String former : field.formerNames()) {
+                if (names.size() == 1 && isUndeclared(former)) {
+                    input.addFormerName(names.get(0), former);
+                    isChanged = true;
+                }
+            }
+        }
+        return input.droppedFields.addAll(
+                        later.droppedFields.stream().filter(this::isUndeclared).toList())
+                || isChanged;
+    }
+
+    private boolean isUndeclared(String name) {
+        return !input.droppedFields.contains(name)
+                && input.fields.stream()
+                        .noneMatch(field ->
+                                field.name().equals(name) || field.formerNames().contains(name));
+    }
+
+    public boolean produces(SchemaTypeNode type) {
         return target.type.name.equals(type.name) && target.type.hasSameStructure(type);
     }
 

@@ -44,7 +44,7 @@ public final class ValueSchema {
     }
 
     public static ValueSchema of(SchemaTypeNode type) {
-        return new ValueSchema(SchemaSerializer.encode(type), type);
+        return decode(SchemaSerializer.encode(type));
     }
 
     /**
@@ -53,14 +53,15 @@ public final class ValueSchema {
      * @throws IllegalArgumentException if the bytes are corrupt
      */
     public static ValueSchema decode(byte[] bytes) {
-        return new ValueSchema(bytes, SchemaSerializer.decode(bytes));
+        return withId(hash(bytes), () -> bytes);
     }
 
     /** Returns the schema that has the given ID, and decodes the schema only if it is not cached. */
     public static ValueSchema withId(long id, Supplier<byte[]> bytes) {
         ValueSchema schema = CACHE.get(id);
         if (schema == null) {
-            schema = decode(bytes.get());
+            byte[] encoded = bytes.get();
+            schema = new ValueSchema(encoded, SchemaSerializer.decode(encoded));
             if (CACHE.size() >= MAX_CACHED) {
                 CACHE.clear();
             }

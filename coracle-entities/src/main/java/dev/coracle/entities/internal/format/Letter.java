@@ -1,6 +1,7 @@
 package dev.coracle.entities.internal.format;
 
 import dev.coracle.effects.Effects;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +53,11 @@ public record Letter(
             byte @Nullable [] refund,
             @Nullable RequestFailureReason reason) {
         this(to, command, from, fromType, fromShards, refund, reason, 0);
+    }
+
+    /** Returns the commands that belong to the recipient's type, which may include the compensating command. */
+    public List<byte[]> commandsOf(String recipientType) {
+        return refund != null && fromType.equals(recipientType) ? List.of(command, refund) : List.of(command);
     }
 
     public Letter withDoublings(int count) {

@@ -47,6 +47,10 @@ public final class RowKeys {
         return with(new byte[] {SCHEMAS, 's'}, id);
     }
 
+    public static byte[] eventSchemas() {
+        return new byte[] {SCHEMAS, 'e'};
+    }
+
     public static byte[] migration() {
         return new byte[] {SCHEMAS, 'm'};
     }

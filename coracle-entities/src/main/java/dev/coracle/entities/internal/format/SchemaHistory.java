@@ -40,8 +40,7 @@ public record SchemaHistory(
      *     role
      * @param isLive whether stored values may have this schema, so that a new version must be able to read the schema
      * @param declarations the types and fields whose changes the application must declare in order to read this schema
-     * @param unknownFields the fields that the running application lacks, because it was rolled back to an older
-     *     version
+     * @param notes the facts that deployments have recorded about reading this schema; see {@code SchemaNotes}
      */
     public record Entry(
             String role,
@@ -49,14 +48,14 @@ public record SchemaHistory(
             boolean isUntagged,
             boolean isLive,
             List<String> declarations,
-            List<String> unknownFields) {
+            List<String> notes) {
         public Entry(String role, long schemaId, boolean isUntagged, boolean isLive) {
             this(role, schemaId, isUntagged, isLive, List.of(), List.of());
         }
 
         /** Returns a copy of this entry that records that no stored value uses the schema any longer. */
         public Entry retired() {
-            return new Entry(role, schemaId, isUntagged, false);
+            return new Entry(role, schemaId, isUntagged, false, declarations, notes);
         }
     }
 }

@@ -10,9 +10,9 @@ import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.schema.EntityRequestTypeRegistry;
 import dev.coracle.entities.internal.schema.SchemaVersion;
 import dev.coracle.entities.internal.schema.ShardSchemas;
+import dev.coracle.entities.internal.schema.VersionedCodec;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -23,15 +23,15 @@ import org.jspecify.annotations.Nullable;
  * caller on an older Coracle release cannot convert values. For such a caller, the leader converts the value to the
  * schema that is recorded for values without a schema tag.
  *
- * @param current the leader's schema for the values, or null if the leader does not have the request's class
+ * @param current the leader's codec for the values, or null if the leader does not have the request's class
  */
 record ResponseEncoder(
         ShardSchemas schemas,
         ShardRequest.Versioned caller,
         String role,
-        @Nullable ValueSchema current) {
+        @Nullable VersionedCodec current) {
     static ResponseEncoder ofStates(ShardSchemas schemas, ShardRequest.Versioned caller) {
-        return new ResponseEncoder(schemas, caller, SchemaHistory.STATE, schemas.own.state.schema);
+        return new ResponseEncoder(schemas, caller, SchemaHistory.STATE, schemas.own.state);
     }
 
     /**
@@ -42,13 +42,13 @@ record ResponseEncoder(
             ShardSchemas schemas, ShardRequest.Versioned caller, byte[] request, byte[] result) {
         SchemaTaggedValue tagged = new SchemaTaggedValue(result);
         if (caller.schema() != 0 && caller.schema() == tagged.schemaId()) {
-            return new ShardResponse(tagged.value(), null, null);
+            return ShardResponse.ofValue(tagged.value());
         }
         String name = EntityRequestTypeRegistry.classOf(request);
         String untaggedName = caller.schema() == 0 ? name : schemas.untaggedNameOf(request);
         SchemaVersion.RequestClass own = schemas.own.classNamed(name);
         return new ResponseEncoder(
-                        schemas, caller, SchemaHistory.RESULT + untaggedName, own == null ? null : own.result().schema)
+                        schemas, caller, SchemaHistory.RESULT + untaggedName, own == null ? null : own.result())
                 .answer(result);
     }
 
@@ -63,8 +63,10 @@ record ResponseEncoder(
     ShardResponse wrap(Supplier<byte[]> bytes) {
         try {
             ValueSchema untagged = caller.schema() == 0 ? untagged() : null;
-            boolean needsShape = untagged != null && Arrays.hashCode(untagged.shape) != caller.shape();
-            return new ShardResponse(bytes.get(), null, needsShape ? Objects.requireNonNull(untagged).shape : null);
+            ShardResponse response = ShardResponse.ofValue(bytes.get());
+            return untagged != null && Arrays.hashCode(untagged.shape) != caller.shape()
+                    ? response.withShape(untagged.shape)
+                    : response;
         } catch (IllegalArgumentException e) {
             return ShardResponse.of(RequestFailureReason.of(
                     RequestFailureReason.Kind.UNDECODABLE,
@@ -78,9 +80,17 @@ record ResponseEncoder(
         if (!value.isTagged() && (caller.schema() == 0 || untagged == null)) {
             return stored;
         }
-        ValueSchema writer = schemas.writerOf(value, role, current == null ? schemas.own.state.schema : current);
+        ValueSchema writer = schemas.writerOf(value, role, current == null ? schemas.own.state.schema : current.schema);
         if (caller.schema() != 0) {
-            return writer.id == caller.schema() ? value.value() : writer.inline(value.value());
+            if (writer.id == caller.schema()) {
+                return value.value();
+            }
+            if (caller instanceof ShardRequest.Ask) {
+                return schemas.reader().withAcceptedRenames(writer).inline(value.value());
+            }
+            return current == null
+                    ? writer.inline(value.value())
+                    : schemas.reader().forCaller(current, value.value(), writer, caller.schema());
         }
         return untagged == null || untagged.id == writer.id
                 ? value.value()
@@ -91,6 +101,6 @@ record ResponseEncoder(
 
     private @Nullable ValueSchema untagged() {
         ValueSchema recorded = schemas.recorded().untagged(role);
-        return recorded == null ? current : recorded;
+        return recorded == null && current != null ? current.schema : recorded;
     }
 }

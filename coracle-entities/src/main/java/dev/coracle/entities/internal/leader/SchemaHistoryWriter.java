@@ -13,6 +13,7 @@ import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import org.slf4j.Logger;
@@ -44,6 +45,9 @@ final class SchemaHistoryWriter {
     private final ShardSchemas schemas;
     private final String group;
 
+    /** Whether this replica has made sure that the history has the notes of the running version. */
+    private boolean hasCheckedNotes;
+
     private long term;
     private long termStartMillis;
     private int transfersInTerm;
@@ -60,7 +64,12 @@ final class SchemaHistoryWriter {
      */
     boolean isRecorded(Turn<?, ?> turn) {
         RecordedSchemas recorded = schemas.recorded();
-        return recorded.history.current() == schemas.own.id
+        schemas.events.setLevel(turn.requiredLevel());
+        if (recorded.history.current() != schemas.own.id || !schemas.events.isRecorded()) {
+            return false;
+        }
+        hasCheckedNotes = hasCheckedNotes || !recorded.lacksNotes();
+        return hasCheckedNotes
                 && recorded.history.isTagged() == SchemaDeploymentValidator.usesTags(recorded, turn.requiredLevel());
     }
 
@@ -94,6 +103,7 @@ final class SchemaHistoryWriter {
         }
         String problem = schemas.guard.leadershipProblem(recorded, turn.requiredLevel());
         if (problem.isEmpty()) {
+            hasCheckedNotes = true;
             write(schemas.guard.withOwnVersion(recorded, turn.requiredLevel()), batch);
         } else {
             turn.deferCalls(problem);
@@ -138,7 +148,7 @@ final class SchemaHistoryWriter {
      * Adds the missing schemas to the batch, and then the schema history. If the batch fills up first, the next batch
      * writes the rest.
      */
-    private static void write(RecordedSchemas next, UncommittedBatchState batch) {
+    private void write(RecordedSchemas next, UncommittedBatchState batch) {
         for (SchemaHistory.Entry entry : next.history.entries()) {
             byte[] row = RowKeys.schema(entry.schemaId());
             if (batch.bytes() >= Batch.FULL_BYTES) {
@@ -146,6 +156,14 @@ final class SchemaHistoryWriter {
             }
             if (batch.rows.get(row) == null) {
                 batch.rows.put(row, next.schemaOf(entry).bytes);
+            }
+        }
+        for (Batch.Write row : schemas.events.rowsToRecord()) {
+            if (batch.bytes() >= Batch.FULL_BYTES) {
+                return;
+            }
+            if (!Arrays.equals(batch.rows.get(row.key()), row.value())) {
+                batch.rows.add(row);
             }
         }
         batch.rows.put(RowKeys.schemaHistory(), SchemaHistory.CODEC.encode(next.history));

@@ -261,10 +261,7 @@ final class SchemaMigrationStep {
 
     private void noteMessage(@Nullable Letter message) {
         if (message != null) {
-            noteCommand(message.command());
-        }
-        if (message != null && message.refund() != null && message.fromType().equals(schemas.own.typeName)) {
-            noteCommand(message.refund());
+            message.commandsOf(schemas.own.typeName).forEach(this::noteCommand);
         }
     }
 
@@ -310,6 +307,7 @@ final class SchemaMigrationStep {
         return progress(
                 new byte[0],
                 entries.stream()
+                        .filter(Entry::isLive)
                         .flatMap(entry -> entry.declarations().stream().map(name -> name + " in the " + entry.role()))
                         .distinct()
                         .toList());

@@ -116,8 +116,11 @@ final class ShardImporter {
 
     private void store(ExportLine line) {
         if (line instanceof ExportLine.State state) {
-            byte[] value =
-                    convert("state", () -> schemas.encode(schemas.own.state, schemas.decodeState(state.state())));
+            byte[] value = convert(
+                    "state",
+                    () -> schemas.encode(
+                            schemas.own.state,
+                            schemas.decodeState(schemas.requireImportable(schemas.own.state, state.state()))));
             batch.rows.put(
                     unused("key", RowKeys.state(state.key())),
                     RowValueFormats.STATE.encode(new RowValueFormats.State(batch.nextId(), value)));
@@ -149,11 +152,18 @@ final class ShardImporter {
         byte[] key = convert("rowKey", () -> table.rowOf(prefix, schemas.decodeRowKey(name, row.rowKey())));
         batch.rows.put(
                 unused("rowKey", key),
-                convert("value", () -> schemas.encode(codecs.rows(), schemas.decodeRow(name, row.value()))));
+                convert(
+                        "value",
+                        () -> schemas.encode(
+                                codecs.rows(),
+                                schemas.decodeRow(name, schemas.requireImportable(codecs.rows(), row.value())))));
     }
 
     private void storeTimer(ExportLine.Timer timer) {
-        byte[] command = convert("command", () -> schemas.encodeTimer(schemas.decodeRequest(timer.command())));
+        byte[] command = convert(
+                "command",
+                () -> schemas.encodeTimer(
+                        schemas.decodeRequest(schemas.requireImportable(schemas.own.requests, timer.command()))));
         byte[] row = unused("name", RowKeys.with(RowKeys.timers(timer.key(), incarnationOf(timer)), timer.name()));
         long id = batch.nextId();
         batch.timers.put(row, new RowValueFormats.Timer(millisOf(timer.time()), id, command));
@@ -177,6 +187,7 @@ final class ShardImporter {
                 Math.max(0, item.failures()),
                 EntityStringValidator.shortened(item.reason(), MAX_REASON_CHARS));
         byte[] input = convert("input", () -> {
+            schemas.requireImportable(schemas.own.inputOfTask(task.type()), task.input());
             Object decoded = schemas.decodeTaskInput(task);
             return schemas.encode(Objects.requireNonNull(schemas.own.inputOfTask(task.type())), decoded);
         });
@@ -209,7 +220,11 @@ final class ShardImporter {
             schemaId = formerSchema == null ? Objects.requireNonNull(own).schema().id : ValueSchema.hash(formerSchema);
             if (item.refusal() == null) {
                 result = convert(
-                        "result", () -> schemas.toCurrentResult(commandClass, Objects.requireNonNull(item.result())));
+                        "result",
+                        () -> schemas.toCurrentResult(
+                                commandClass,
+                                schemas.requireImportable(
+                                        own == null ? null : own.result(), Objects.requireNonNull(item.result()))));
             }
         }
         byte[] row =
@@ -240,6 +255,9 @@ final class ShardImporter {
                 refund,
                 ExportLine.Refused.toProblem(message.refundReason()),
                 message.doublings());
+        for (byte[] command : letter.commandsOf(schemas.own.typeName)) {
+            convert("command or refund", () -> schemas.requireImportable(schemas.own.requests, command));
+        }
         // Only an entity's first waiting message may be imported as parked (set aside after failing). Compensating
         // commands are exempt from this rule.
         if (message.parked() != null && (letter.reason() != null || !batch.blockedMessages.exists(message.key()))) {

@@ -98,7 +98,8 @@ final class ChangeRecordingEntity<S> extends DefaultEntityView<S> implements Ent
         scope.requireInside();
         // Copy the bytes, because the application's codec may reuse its array.
         byte[] bytes = topic.codec().encode(event).clone();
-        changes.add(new Batch.Emit(topic.name(), EntityValueCodec.requireReadable("event", topic.codec(), bytes)));
+        byte[] stored = schemas.events.tag(topic, EntityValueCodec.requireReadable("event", topic.codec(), bytes));
+        changes.add(new Batch.Emit(topic.name(), stored), stored.length - bytes.length);
     }
 
     @Override

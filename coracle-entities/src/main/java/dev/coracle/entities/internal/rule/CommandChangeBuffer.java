@@ -53,7 +53,8 @@ public final class CommandChangeBuffer {
         charge(0);
     }
 
-    void add(Batch.Emit event) {
+    void add(Batch.Emit event, int eventTagBytes) {
+        tagBytes += eventTagBytes;
         outgoing.add(event);
         charge(0);
     }

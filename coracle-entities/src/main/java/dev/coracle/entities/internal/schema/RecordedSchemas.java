@@ -2,6 +2,7 @@ package dev.coracle.entities.internal.schema;
 
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter.Mode;
+import dev.coracle.entities.internal.conversion.SchemaTypeNode;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.SchemaHistory;
 import dev.coracle.entities.internal.format.SchemaHistory.Entry;
@@ -14,6 +15,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +27,7 @@ public final class RecordedSchemas {
     public final SchemaHistory history;
     public final Map<Long, ValueSchema> schemas;
 
+    private final Map<String, RoleHistory> roles = new ConcurrentHashMap<>();
     private final Map<String, ValueSchema> untagged = new HashMap<>();
 
     /** Maps each table's current name to its stored name, which is the name used in its row keys. */
@@ -160,11 +163,56 @@ public final class RecordedSchemas {
      */
     @Nullable
     SchemaToSchemaValueConverter conversionOf(Entry entry) {
-        VersionedCodec codec = codecOf(entry.role());
-        return codec == null
-                ? null
-                : codec.conversionFrom(
-                        schemaOf(entry), entry.role().startsWith(SchemaHistory.RESULT) ? Mode.LENIENT : Mode.STRICT);
+        RoleHistory role = historyOf(entry.role());
+        return role == null ? null : role.conversionOf(entry);
+    }
+
+    /** Returns the history of a role under all of its names, or null if the application has no such values. */
+    @Nullable
+    RoleHistory historyOf(String role) {
+        VersionedCodec codec = codecOf(role);
+        if (codec == null) {
+            return null;
+        }
+        return roles.computeIfAbsent(
+                currentRole(role),
+                name -> new RoleHistory(
+                        history.entries().stream()
+                                .filter(entry -> currentRole(entry.role()).equals(name))
+                                .toList(),
+                        this::schemaOf,
+                        codec,
+                        ownSchemaId(name, codec),
+                        name.startsWith(SchemaHistory.RESULT) ? Mode.LENIENT : Mode.STRICT,
+                        history.versions().contains(own.id)));
+    }
+
+    /** Returns true if the running version is new to the shard, and adds a function for a type in the given schema. */
+    boolean addsFunctionFor(ValueSchema schema) {
+        return !history.versions().contains(own.id)
+                && schema.type.reachableTypes().stream()
+                        .filter(SchemaTypeNode::hasFunctions)
+                        .anyMatch(type -> history.entries().stream()
+                                .map(entry -> historyOf(entry.role()))
+                                .anyMatch(role -> role != null && role.addsFunctionFor(type)));
+    }
+
+    private long ownSchemaId(String role, VersionedCodec codec) {
+        if (!role.startsWith(SchemaHistory.REQUEST)) {
+            return codec.schema.id;
+        }
+        SchemaVersion.RequestClass request = own.classNamed(role.substring(SchemaHistory.REQUEST.length()));
+        return request == null ? 0 : request.schema().id;
+    }
+
+    private String currentRole(String role) {
+        String name = classOf(role);
+        if (name != null) {
+            return role.substring(0, role.length() - name.length()) + own.currentName(name);
+        }
+        String task = taskOf(role);
+        TaskDefinition<?, ?> type = task == null ? null : own.taskNamed(task);
+        return type == null ? role : SchemaHistory.TASK + type.name();
     }
 
     /**
@@ -197,26 +245,42 @@ public final class RecordedSchemas {
      *     values are extended
      */
     public RecordedSchemas withOwnVersion(boolean isTagged) {
-        List<Entry> entries = new ArrayList<>(history.entries());
+        List<Entry> entries =
+                new ArrayList<>(history.entries().stream().map(this::withNeeds).toList());
         Map<Long, ValueSchema> all = new HashMap<>(schemas);
         for (SchemaVersion.Role role : own.roles(this::storedName)) {
             ValueSchema before = untagged(role.name());
             // If possible, update the schema that is assumed for values without a schema ID. Clients on older releases
             // send such values even after the cluster has been upgraded.
-            if (before == null ? !hasUntaggedFormerName(role.name()) : !isTagged || isPositional(role.name(), before)) {
+            if (before == null ? !hasUntaggedFormerName(role.name()) : !isTagged || canExtend(role.name(), before)) {
                 ValueSchema plain = ValueSchema.decode(role.schema().shape);
                 ValueSchema after = before == null ? plain : ValueSchema.of(before.type.extendedBy(plain.type));
                 boolean wasLive = entries.stream()
                         .anyMatch(entry -> entry.isUntagged() && entry.role().equals(role.name()) && entry.isLive());
+                SchemaNotes notes = new SchemaNotes(List.of());
+                entries.stream()
+                        .filter(entry -> entry.isUntagged() && entry.role().equals(role.name()))
+                        .forEach(entry -> notes.renames.addAll(new SchemaNotes(entry.notes()).renames));
+                boolean isLive = role.isStored() && (wasLive || !isTagged);
+                if (isLive) {
+                    notes.unknownFields.addAll(
+                            Objects.requireNonNull(historyOf(role.name())).unknownFieldsOf(after));
+                }
                 entries.removeIf(entry -> entry.isUntagged() && entry.role().equals(role.name()));
-                entries.add(new Entry(role.name(), after.id, true, role.isStored() && (wasLive || !isTagged)));
+                entries.add(new Entry(role.name(), after.id, true, isLive, List.of(), notes.encode()));
                 all.put(after.id, after);
             }
             if (isTagged && role.isStored()) {
                 entries.removeIf(entry -> !entry.isUntagged()
                         && entry.role().equals(role.name())
                         && entry.schemaId() == role.schema().id);
-                entries.add(new Entry(role.name(), role.schema().id, false, true));
+                entries.add(new Entry(
+                        role.name(),
+                        role.schema().id,
+                        false,
+                        true,
+                        List.of(),
+                        Objects.requireNonNull(historyOf(role.name())).ownNotes()));
                 all.put(role.schema().id, role.schema());
             }
         }
@@ -224,11 +288,10 @@ public final class RecordedSchemas {
         versions.add(own.id);
         Map<String, String> tables = new TreeMap<>(history.tables());
         tables.putAll(storedNames);
-        RecordedSchemas next = new RecordedSchemas(
+        return new RecordedSchemas(
                 own,
                 new SchemaHistory(own.id, isTagged, entries, List.copyOf(versions), history.retiredVersions(), tables),
                 all);
-        return next.withEntries(entries.stream().map(next::withNeeds).toList());
     }
 
     /**
@@ -272,14 +335,32 @@ public final class RecordedSchemas {
      * application version can be checked for them.
      */
     private Entry withNeeds(Entry entry) {
-        SchemaToSchemaValueConverter conversion = entry.isLive() ? conversionOf(entry) : null;
+        RoleHistory role = entry.isLive() || !entry.isUntagged() ? historyOf(entry.role()) : null;
         return new Entry(
                 entry.role(),
                 entry.schemaId(),
                 entry.isUntagged(),
                 entry.isLive(),
-                entry.isLive() ? List.copyOf(declarationsFor(entry)) : List.of(),
-                conversion == null ? List.of() : List.copyOf(conversion.unknownFields));
+                entry.isLive() ? List.copyOf(declarationsFor(entry)) : entry.declarations(),
+                role == null ? entry.notes() : role.notesOf(entry));
+    }
+
+    private boolean canExtend(String role, ValueSchema untaggedSchema) {
+        return isPositional(role, untaggedSchema)
+                && history.entries().stream()
+                        .filter(entry -> entry.isUntagged()
+                                && entry.isLive()
+                                && entry.role().equals(role))
+                        .allMatch(entry ->
+                                Objects.requireNonNull(conversionOf(entry)).isPositional());
+    }
+
+    /** Returns true if notes are missing, because a level 9 leader has recorded the running version. */
+    public boolean lacksNotes() {
+        return history.isTagged()
+                && history.entries().stream()
+                        .anyMatch(entry ->
+                                entry.isLive() && !withNeeds(entry).notes().equals(entry.notes()));
     }
 
     public RecordedSchemas withEntries(List<Entry> entries) {

@@ -1,5 +1,6 @@
 package dev.coracle.entities.internal.schema;
 
+import dev.coracle.entities.internal.conversion.ReplacedField;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.SchemaHistory;
@@ -30,6 +31,7 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
                 .map(recorded::conversionOf)
                 .filter(Objects::nonNull)
                 .flatMap(conversion -> conversion.assumedRenames.values().stream())
+                .map(ReplacedField::warning)
                 .distinct()
                 .toList();
     }
@@ -58,7 +60,9 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
      */
     RecordedSchemas withoutUnreadableSchemas() {
         return recorded.withEntries(recorded.history.entries().stream()
-                .map(entry -> problemsOf(entry).isEmpty() ? entry : entry.retired())
+                .map(entry -> problemsOf(entry).isEmpty()
+                        ? entry
+                        : new Entry(entry.role(), entry.schemaId(), entry.isUntagged(), false))
                 .toList());
     }
 
@@ -85,21 +89,29 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
             problems.addAll(conversion.problems);
             // A new field in the position of a missing one is normally assumed to be a rename. Report a problem instead
             // if the old field is missing because of a rollback, since the two fields are then unrelated.
-            entry.unknownFields().stream()
-                    .map(conversion.assumedRenames::get)
-                    .filter(Objects::nonNull)
-                    .forEach(problems::add);
+            new SchemaNotes(entry.notes())
+                    .unknownFields.stream()
+                            .map(conversion.assumedRenames::get)
+                            .filter(Objects::nonNull)
+                            .map(ReplacedField::warning)
+                            .forEach(problems::add);
         }
         Set<String> used = recorded.declarationsFor(entry);
-        for (String needed : entry.declarations()) {
-            // The application may stop declaring a change to "Type.field" if it now has a conversion function for the
-            // whole "Type".
-            if (!used.contains(needed) && !used.contains(needed.replaceFirst("\\..*", ""))) {
-                problems.add("The declaration for " + needed + " was deleted, but stored values may still need it."
-                        + " Restore it, and run `coracle entities migrate` before you delete it");
-            }
-        }
+        RoleHistory role = recorded.historyOf(entry.role());
+        problems.addAll(role == null ? deletedDeclarations(entry, used) : role.inconsistenciesOf(entry, used));
         return problems;
+    }
+
+    static List<String> deletedDeclarations(Entry entry, Set<String> used) {
+        return entry.declarations().stream()
+                .filter(needed -> !used.contains(needed))
+                .map(needed -> deleted("declaration for " + needed))
+                .toList();
+    }
+
+    static String deleted(String declaration) {
+        return "The " + declaration + " was deleted, but stored values may still need it."
+                + " Restore it, and run `coracle entities migrate` before you delete it";
     }
 
     private String removedTable(String stored) {

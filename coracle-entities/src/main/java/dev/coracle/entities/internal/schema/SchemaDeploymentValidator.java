@@ -2,6 +2,7 @@ package dev.coracle.entities.internal.schema;
 
 import dev.coracle.effects.SchemaRecordingStateMachine.SchemaStore;
 import dev.coracle.entities.Entities;
+import dev.coracle.entities.internal.format.EventSchemaHistory;
 import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,6 +18,7 @@ public final class SchemaDeploymentValidator {
     private static final Logger LOG = LoggerFactory.getLogger(Entities.class);
 
     private final SchemaVersion own;
+    private final ShardEventSchemas events;
 
     /** The host's data directory, or null in unit tests. */
     private @Nullable DataDirectorySchemaHistory directory;
@@ -24,15 +26,17 @@ public final class SchemaDeploymentValidator {
     // These fields cache the last check of whether the schemas allow this replica to lead. Every status request repeats
     // that check.
     private @Nullable RecordedSchemas checked;
-    private boolean checkedWithTags;
+    private int checkedLevel;
     private String problem = "";
 
-    SchemaDeploymentValidator(SchemaVersion own) {
+    SchemaDeploymentValidator(SchemaVersion own, ShardEventSchemas events) {
+        this.events = events;
         this.own = own;
     }
 
     public synchronized void setStore(SchemaStore store) {
         directory = new DataDirectorySchemaHistory(own, store);
+        events.setPublishedTopics(store.topics());
     }
 
     /** Returns the schema change that keeps the host from starting, or the empty string if there is none. */
@@ -49,7 +53,7 @@ public final class SchemaDeploymentValidator {
             directory.warnUnreadable("schemas", e);
             return "";
         }
-        return describe(last, usesTags(last, level), directory.hasRunOwnVersion());
+        return describe(last, level, directory.hasRunOwnVersion());
     }
 
     /**
@@ -57,17 +61,15 @@ public final class SchemaDeploymentValidator {
      * it may lead.
      */
     public synchronized String leadershipProblem(RecordedSchemas shard, int level) {
-        boolean usesTags = usesTags(shard, level);
-        if (shard.isEmpty() || (shard.equals(checked) && usesTags == checkedWithTags)) {
+
+        if (shard.isEmpty() || (shard.equals(checked) && level == checkedLevel)) {
             return shard.isEmpty() ? "" : problem;
         }
         checked = shard;
-        checkedWithTags = usesTags;
+        checkedLevel = level;
         List<Long> versions = shard.history.versions();
         problem = describe(
-                shard,
-                usesTags,
-                versions.contains(own.id) || (directory != null && directory.isRollbackFrom(versions)));
+                shard, level, versions.contains(own.id) || (directory != null && directory.isRollbackFrom(versions)));
         if (!problem.isEmpty() && own.isNew(problem)) {
             LOG.error("this host does not lead a shard, because {}", problem);
         }
@@ -103,15 +105,23 @@ public final class SchemaDeploymentValidator {
         return directory != null && directory.store().isAccepted();
     }
 
-    private String describe(RecordedSchemas recorded, boolean usesTags, boolean isRollback) {
+    private String describe(RecordedSchemas recorded, int level, boolean isRollback) {
         SchemaChangeCheck check = new SchemaChangeCheck(recorded);
         List<String> undeclared = isRollback ? List.of() : check.undeclaredChanges();
-        List<String> needTags = usesTags ? List.of() : check.changesThatNeedTags();
+        List<String> needTags = usesTags(recorded, level) ? List.of() : check.changesThatNeedTags();
         List<String> sentences = new ArrayList<>(undeclared);
         if (!needTags.isEmpty()) {
             sentences.add("An earlier release of Coracle would misread " + String.join(", ", needTags)
                     + ". Upgrade all hosts with the previous types, run `coracle cluster require --level "
                     + SchemaTaggedValue.LEVEL + "`, and then deploy this change");
+        }
+        List<String> topics =
+                isRollback || level >= EventSchemaHistory.LEVEL ? List.of() : events.topicsThatNeedTags(recorded);
+        if (!topics.isEmpty()) {
+            sentences.add(
+                    "Unpublished events of the topics " + topics + " would skip a new migrate function. Upgrade all"
+                            + " hosts with the previous types, run `coracle cluster require --level "
+                            + EventSchemaHistory.LEVEL + "`, and then deploy this change");
         }
         String subject = "the schema of the entity type \"" + own.typeName + "\" has changed. ";
         if (sentences.isEmpty()) {
@@ -123,7 +133,7 @@ public final class SchemaDeploymentValidator {
             warn("acceptCodecShape accepts that " + text);
             return "";
         }
-        return directory == null || undeclared.isEmpty()
+        return directory == null || (undeclared.isEmpty() && topics.isEmpty())
                 ? text
                 : text + ". If no stored value or message is affected, you can instead "
                         + directory.store().acceptAdvice();

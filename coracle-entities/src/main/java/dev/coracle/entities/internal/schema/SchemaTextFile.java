@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
  * <p>Each line has the form {@code name: kind Class}. A top-level line describes a stored value, such as the entity's
  * state. An indented line describes a field of the enclosing line's type. The class is omitted if it equals the kind.
  * An enum constant has only a name. A recursive type is written as {@code name: ^2}, which refers to the type two
- * levels up.
+ * levels up. {@link SchemaFileHistory} appends the earlier schemas and the declarations.
  */
 public final class SchemaTextFile {
     private static final String HEADER =
@@ -39,21 +39,34 @@ public final class SchemaTextFile {
      * schemas to the file.
      */
     public static List<String> checkAndUpdate(SchemaVersion version, Path file) throws IOException {
-        String text = print(version);
+        RecordedSchemas recorded = RecordedSchemas.empty(version);
+        String stored = "";
         if (Files.exists(file)) {
             byte[] bytes = Files.readAllBytes(file);
             // The byte order mark of UTF-16 consists of the bytes 0xFE and 0xFF.
-            String stored =
-                    new String(bytes, bytes.length > 1 && (bytes[0] | 1) == -1 ? UTF_16 : UTF_8).replace("\uFEFF", "");
-            if (stored.lines().toList().equals(text.lines().toList())) {
-                return List.of();
+            stored = new String(bytes, bytes.length > 1 && (bytes[0] | 1) == -1 ? UTF_16 : UTF_8).replace("\uFEFF", "");
+            // The plain text has no declarations. If it describes this version, use the version's own schemas instead.
+            if (!stored.lines().toList().equals(print(version).lines().toList())) {
+                recorded = parse(version, stored, file);
             }
-            SchemaChangeCheck check = new SchemaChangeCheck(parse(version, stored, file));
+            try {
+                recorded = SchemaFileHistory.parse(stored, recorded);
+            } catch (RuntimeException e) {
+                throw corrupt(file, "a recorded schema is invalid (" + e.getMessage() + ")");
+            }
+            SchemaChangeCheck check = new SchemaChangeCheck(recorded);
             List<String> problems = new ArrayList<>(check.undeclaredChanges());
             problems.addAll(check.assumedRenames());
             if (!problems.isEmpty()) {
+                if (stored.contains("\n" + SchemaFileHistory.EARLIER)) {
+                    problems.add(SchemaFileHistory.RETIREMENT_ADVICE);
+                }
                 return problems;
             }
+        }
+        String text = print(version) + SchemaFileHistory.print(recorded.withOwnVersion(true));
+        if (stored.lines().toList().equals(text.lines().toList())) {
+            return List.of();
         }
         Files.createDirectories(file.toAbsolutePath().resolve("..").normalize());
         Files.writeString(file, text);

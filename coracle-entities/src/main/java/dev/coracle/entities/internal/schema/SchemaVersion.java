@@ -8,6 +8,7 @@ import dev.coracle.entities.internal.conversion.SchemaTypeNode;
 import dev.coracle.entities.internal.conversion.ValueMigration;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.SchemaHistory;
+import dev.coracle.entities.internal.format.ShardResponse;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -28,7 +29,16 @@ public final class SchemaVersion {
      *
      * @param schema the schema of the class, represented as a sealed interface with this class as its only subtype
      */
-    public record RequestClass(String name, boolean isCommand, ValueSchema schema, VersionedCodec result) {}
+    public record RequestClass(String name, boolean isCommand, ValueSchema schema, VersionedCodec result) {
+        @SuppressWarnings("TypeParameterUnusedInFormals") // The request's class determines R.
+        public <R extends @Nullable Object> R readResult(ShardResponse response) {
+            byte[] value = response.orThrow();
+            if (!isCommand) {
+                result.requireDetermined(value);
+            }
+            return result.<R>read(value, response);
+        }
+    }
 
     /** The codecs of one table. */
     public record TableCodecs(VersionedCodec keys, VersionedCodec rows) {}
@@ -62,13 +72,24 @@ public final class SchemaVersion {
     private final Map<String, RequestClass> byName = new TreeMap<>();
     private final Map<Class<?>, RequestClass> byClass = new HashMap<>();
     private final Map<String, String> formerClasses = new HashMap<>();
+    private final DeclaredSchemaChanges declarations;
+
+    /** The functions that apply wherever their result's class occurs. */
+    private final List<ValueMigration> sharedMigrations;
+
     private final long[] requestSchemaIds;
+    private final Map<Class<?>, VersionedCodec> events = new ConcurrentHashMap<>();
     private final Set<String> logged = ConcurrentHashMap.newKeySet();
 
     SchemaVersion(EntitySchema<?> type, DeclaredSchemaChanges declarations) {
         List<ValueMigration> migrations = declarations.resolveMigrations();
-        Function<EntityValueCodec<?>, VersionedCodec> versioned =
-                plain -> new VersionedCodec(plain, ValueSchema.of(declarations.typeOf(plain.codec())), migrations);
+        this.declarations = declarations;
+        sharedMigrations = new ArrayList<>(migrations);
+        type.listedTables()
+                .forEach(table ->
+                        reserveFunctions(declarations.typeOf(table.values().codec())));
+        Function<EntityValueCodec<?>, VersionedCodec> versioned = plain -> new VersionedCodec(
+                plain, ValueSchema.of(declarations.typeOf(plain.codec())), sharedMigrations, migrations);
         typeName = type.name();
         registry = type.requests();
         formerTables = declarations.formerTables();
@@ -99,8 +120,13 @@ public final class SchemaVersion {
                     table.keys(),
                     ValueSchema.of(
                             DeclaredSchemaChanges.NONE.typeOf(table.keys().codec())),
+                    List.of(),
                     List.of());
-            tables.put(table.name(), new TableCodecs(keys, versioned.apply(table.values())));
+            VersionedCodec rows = versioned.apply(table.values());
+            if (rows.schema.type.isScalar()) {
+                rows = new VersionedCodec(rows.plain, rows.schema, migrations, migrations);
+            }
+            tables.put(table.name(), new TableCodecs(keys, rows));
         }
         formerTasks = declarations.formerTasks();
         for (TaskDefinition<?, ?> task : type.listedTasks()) {
@@ -115,6 +141,27 @@ public final class SchemaVersion {
         formerTasks.forEach((former, name) -> all.append(former).append(name));
         migrations.forEach(each -> all.append(each.source().id).append(each.target().id));
         id = ValueSchema.hash(all.toString().getBytes(UTF_8));
+    }
+
+    /** Reserves the functions between JDK types that lead to a table's value type for the rows of tables. */
+    private void reserveFunctions(SchemaTypeNode values) {
+        for (ValueMigration migration : List.copyOf(sharedMigrations)) {
+            if (values.isScalar()
+                    && migration.input().isScalar()
+                    && migration.produces(values)
+                    && sharedMigrations.remove(migration)) {
+                reserveFunctions(migration.input());
+            }
+        }
+    }
+
+    /** Returns a codec that applies the entity type's declarations to the events of a class. */
+    VersionedCodec eventsOf(Class<?> eventClass) {
+        return events.computeIfAbsent(eventClass, key -> {
+            EntityValueCodec<?> plain = new EntityValueCodec<>("event", eventClass);
+            return new VersionedCodec(
+                    plain, ValueSchema.of(declarations.typeOf(plain.codec())), sharedMigrations, sharedMigrations);
+        });
     }
 
     /**

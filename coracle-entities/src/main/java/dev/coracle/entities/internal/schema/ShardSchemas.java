@@ -23,16 +23,20 @@ public final class ShardSchemas {
     public final EntitySchema<?> type;
     public final SchemaVersion own;
     public final SchemaDeploymentValidator guard;
+    public final ShardEventSchemas events;
 
     private volatile RecordedSchemas recorded;
+    private volatile ShardValueReader reader;
     private volatile Mode mode = Mode.STRICT;
     private volatile List<String> warnings = List.of();
 
     public ShardSchemas(EntitySchema<?> type) {
         this.type = type;
         own = type.version();
-        guard = new SchemaDeploymentValidator(own);
+        events = new ShardEventSchemas(own);
+        guard = new SchemaDeploymentValidator(own, events);
         recorded = RecordedSchemas.empty(own);
+        reader = new ShardValueReader(recorded);
     }
 
     /**
@@ -48,6 +52,8 @@ public final class ShardSchemas {
             schemas.put(id, ValueSchema.withId(id, () -> Objects.requireNonNull(rows.get(RowKeys.schema(id)))));
         }
         recorded = new RecordedSchemas(own, history, schemas);
+        reader = new ShardValueReader(recorded);
+        events.load(rows, recorded);
         // If the stored values have been migrated past this application version, do not infer renames from field
         // positions. The newer schemas may no longer say which fields have changed.
         mode = history.retiredVersions().contains(own.id) ? Mode.DECLARED_ONLY : Mode.STRICT;
@@ -61,6 +67,19 @@ public final class ShardSchemas {
 
     public RecordedSchemas recorded() {
         return recorded;
+    }
+
+    public ShardValueReader reader() {
+        return reader;
+    }
+
+    /** Returns an imported value, or throws if the declarations do not determine its meaning. */
+    public byte[] requireImportable(@Nullable VersionedCodec codec, byte[] value) {
+        SchemaTaggedValue tagged = new SchemaTaggedValue(value);
+        if (codec != null && tagged.isInline()) {
+            reader.requireImportable(codec, ValueSchema.of(tagged), Mode.LENIENT);
+        }
+        return value;
     }
 
     public boolean usesTags() {
@@ -131,7 +150,7 @@ public final class ShardSchemas {
         }
         VersionedCodec codec = command.result();
         return SchemaTaggedValue.byId(
-                codec.schema.id, codec.plain.encode(codec.decode(tagged.value(), writer, Mode.LENIENT)));
+                codec.schema.id, codec.plain.encode(reader.decode(codec, tagged.value(), writer, Mode.LENIENT)));
     }
 
     public Object decodeRequest(byte[] stored) {
@@ -177,7 +196,7 @@ public final class ShardSchemas {
 
     private Object decode(VersionedCodec codec, String role, byte[] stored) {
         SchemaTaggedValue tagged = new SchemaTaggedValue(stored);
-        return requireValue(codec.decode(tagged.value(), writerOf(tagged, role, codec.schema), mode));
+        return requireValue(reader.decode(codec, tagged.value(), writerOf(tagged, role, codec.schema), mode));
     }
 
     private static Object requireValue(@Nullable Object value) {

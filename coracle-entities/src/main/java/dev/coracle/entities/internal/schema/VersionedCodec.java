@@ -1,9 +1,12 @@
 package dev.coracle.entities.internal.schema;
 
+import dev.coracle.entities.internal.conversion.ConversionFacts;
+import dev.coracle.entities.internal.conversion.ReplacedField;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter.Mode;
 import dev.coracle.entities.internal.conversion.ValueMigration;
 import dev.coracle.entities.internal.conversion.ValueSchema;
+import dev.coracle.entities.internal.format.SchemaHistory;
 import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import dev.coracle.entities.internal.format.ShardResponse;
 import java.util.List;
@@ -15,26 +18,51 @@ import org.jspecify.annotations.Nullable;
 public final class VersionedCodec {
     private static final int MAX_CONVERSIONS = 1024;
 
-    private record Key(long writer, Mode mode) {}
+    private record Key(long writer, Mode mode, ConversionFacts facts, int functionCount) {}
 
     /** The codec for values that have the current schema and are not preceded by a schema ID. */
     public final EntityValueCodec<?> plain;
 
     public final ValueSchema schema;
     private final List<ValueMigration> migrations;
+
+    /** The functions of this codec together with those that are reserved for the values of tables. */
+    private final List<ValueMigration> allMigrations;
+
     private final Map<Key, SchemaToSchemaValueConverter> conversions = new ConcurrentHashMap<>();
 
-    VersionedCodec(EntityValueCodec<?> plain, ValueSchema schema, List<ValueMigration> migrations) {
+    VersionedCodec(
+            EntityValueCodec<?> plain,
+            ValueSchema schema,
+            List<ValueMigration> migrations,
+            List<ValueMigration> allMigrations) {
+        this.allMigrations = allMigrations;
         this.plain = plain;
         this.schema = schema;
         this.migrations = migrations;
     }
 
     public SchemaToSchemaValueConverter conversionFrom(ValueSchema writer, Mode mode) {
-        Key key = new Key(writer.id, mode);
+        return conversionFrom(writer, mode, ConversionFacts.NONE, migrations);
+    }
+
+    /** Returns the functions for a recorded schema. A table's function stays in use if a deployment has applied it. */
+    List<ValueMigration> functionsFor(SchemaHistory.Entry entry, ValueSchema writer) {
+        return allMigrations.size() > migrations.size()
+                        && writer.type.reachableTypes().stream()
+                                .anyMatch(type ->
+                                        type.isScalar() && entry.declarations().contains(type.name))
+                        && !conversionFrom(writer, Mode.STRICT).declarations.containsAll(entry.declarations())
+                ? allMigrations
+                : migrations;
+    }
+
+    SchemaToSchemaValueConverter conversionFrom(
+            ValueSchema writer, Mode mode, ConversionFacts facts, List<ValueMigration> functions) {
+        Key key = new Key(writer.id, mode, facts, functions.size());
         SchemaToSchemaValueConverter conversion = conversions.get(key);
         if (conversion == null) {
-            conversion = new SchemaToSchemaValueConverter(writer.type, schema.type, mode, migrations);
+            conversion = new SchemaToSchemaValueConverter(writer.type, schema.type, mode, functions, facts);
             if (conversions.size() >= MAX_CONVERSIONS) {
                 conversions.clear();
             }
@@ -51,6 +79,11 @@ public final class VersionedCodec {
     public @Nullable Object decode(byte[] value, ValueSchema writer, Mode mode) {
         byte[] current =
                 writer.id == schema.id ? value : conversionFrom(writer, mode).convert(value, writer, schema);
+        return decodeCurrent(current, mode);
+    }
+
+    @Nullable
+    Object decodeCurrent(byte[] current, Mode mode) {
         return mode == Mode.LENIENT ? plain.read(current, ShardResponse.EMPTY) : plain.decode(current);
     }
 
@@ -62,5 +95,17 @@ public final class VersionedCodec {
                 (tagged.isInline()
                         ? decode(tagged.value(), ValueSchema.of(tagged), Mode.LENIENT)
                         : plain.read(value, answer));
+    }
+
+    /** Throws if a query's result would need an assumption. Unlike stored values, no deployment has checked it. */
+    public void requireDetermined(byte[] value) {
+        SchemaTaggedValue tagged = new SchemaTaggedValue(value);
+        if (tagged.isInline()) {
+            SchemaToSchemaValueConverter conversion = conversionFrom(ValueSchema.of(tagged), Mode.LENIENT);
+            ShardValueReader.refuse(conversion.replacedFields.stream()
+                    .map(ReplacedField::refusal)
+                    .toList());
+            ShardValueReader.refuse(conversion.possiblyNewer);
+        }
     }
 }

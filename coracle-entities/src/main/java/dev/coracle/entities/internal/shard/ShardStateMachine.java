@@ -6,6 +6,7 @@ import dev.coracle.effects.Effects;
 import dev.coracle.effects.Recipient;
 import dev.coracle.effects.Returned;
 import dev.coracle.effects.SchemaRecordingStateMachine;
+import dev.coracle.effects.Topic;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.Refusal;
 import dev.coracle.entities.internal.format.ChangePoll;
@@ -101,6 +102,11 @@ public interface ShardStateMachine
     @Override
     default void setSchemaStore(SchemaRecordingStateMachine.SchemaStore store) {
         state().schemas.guard.setStore(store);
+    }
+
+    @Override
+    default byte[] convertEvent(Topic<?> topic, byte[] event) {
+        return state().schemas.events.convert(topic, event);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.effects.Event;
+import dev.coracle.effects.SchemaRecordingStateMachine;
 import dev.coracle.effects.Topic;
 import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.ReplyCallbackFactory;
@@ -23,6 +24,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /** Hands events to the application's publishers. */
@@ -32,6 +34,7 @@ public final class EventBatchSender implements OutboxBatchSender {
 
     private final Map<String, EventPublisherRegistration<?>> publishers;
     private final Function<String, Executor> threads;
+    private final BiFunction<Topic<?>, byte[], byte[]> conversion;
     private final long clusterId;
     private final String setting;
 
@@ -48,6 +51,9 @@ public final class EventBatchSender implements OutboxBatchSender {
      */
     public EventBatchSender(MemberConfiguration<?, ?, ?> settings, Function<String, Executor> threads, long clusterId) {
         this.publishers = settings.publishers;
+        conversion = settings.machine instanceof SchemaRecordingStateMachine machine
+                ? machine::convertEvent
+                : (topic, event) -> event;
         this.threads = threads;
         this.clusterId = clusterId;
         setting = settings.name("publisher");
@@ -70,7 +76,7 @@ public final class EventBatchSender implements OutboxBatchSender {
         }
     }
 
-    private static <T> void publish(
+    private <T> void publish(
             EventPublisherRegistration<T> target, EffectState.Batch batch, Reply<DeliveryReceipt> reply) {
         try {
             String source = HexFormat.of().toHexDigits(batch.origin().identity());
@@ -95,9 +101,9 @@ public final class EventBatchSender implements OutboxBatchSender {
     }
 
     /** Decodes an event from a copy of its bytes, so that the codec cannot modify the replicated state. */
-    private static <T> T decode(Topic<T> topic, PendingEffect item) {
+    private <T> T decode(Topic<T> topic, PendingEffect item) {
         try {
-            return topic.codec().decode(item.payload().clone());
+            return topic.codec().decode(conversion.apply(topic, item.payload().clone()));
         } catch (RuntimeException e) {
             throw new IllegalArgumentException(
                     "the event " + item.id() + " cannot be decoded: " + ApplicationCodeInvoker.describe(e), e);

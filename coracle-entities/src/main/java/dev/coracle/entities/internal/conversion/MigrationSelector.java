@@ -1,0 +1,156 @@
+package dev.coracle.entities.internal.conversion;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiPredicate;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Selects the application's functions that lead from a written type to the reader's type. */
+final class MigrationSelector {
+    /**
+     * The result of a selection.
+     *
+     * @param path the functions to apply, in order
+     * @param isDetermined if false, the value must be refused, and the path only serves to explain the refusal
+     */
+    record Selection(List<ValueMigration> path, boolean isDetermined) {
+        static final Selection NONE = new Selection(List.of(), true);
+    }
+
+    private final SchemaTypeNode from;
+    private final SchemaTypeNode to;
+    private final BiPredicate<SchemaTypeNode, SchemaTypeNode> fits;
+
+    /** The paths that consist of functions which the value may still need, shortest first. */
+    private final List<List<ValueMigration>> paths = new ArrayList<>();
+
+    /**
+     * Creates a selector for one pair of types.
+     *
+     * @param fits tests whether all fields of one type have a declared place in another type
+     */
+    MigrationSelector(
+            SchemaTypeNode from,
+            SchemaTypeNode to,
+            List<ValueMigration> migrations,
+            BiPredicate<SchemaTypeNode, SchemaTypeNode> fits) {
+        this.from = from;
+        this.to = to;
+        this.fits = fits;
+        Set<ValueMigration> seen = new HashSet<>();
+        paths.add(List.of());
+        for (int i = 0; i < paths.size(); i++) {
+            List<ValueMigration> rest = paths.get(i);
+            for (ValueMigration migration : migrations) {
+                if (migration.produces(startOf(rest)) && !hasPassed(migration) && seen.add(migration)) {
+                    paths.add(Stream.concat(Stream.of(migration), rest.stream()).toList());
+                }
+            }
+        }
+        paths.remove(0);
+    }
+
+    /**
+     * Selects a path.
+     *
+     * @param isRecorded tests whether the shard has recorded a function as the first one for the written type
+     */
+    Selection select(Predicate<ValueMigration> isRecorded) {
+        if (paths.isEmpty() || from.kind.equals("Void")) {
+            return Selection.NONE;
+        }
+        List<List<ValueMigration>> recorded = filter(paths, path -> isRecorded.test(path.get(0)));
+        if (recorded.isEmpty() && from.hasSameStructure(to)) {
+            return Selection.NONE;
+        }
+        List<List<ValueMigration>> fitting = recorded.isEmpty() ? fittingPaths() : recorded;
+        List<List<ValueMigration>> exact = filter(fitting, path -> from.hasSameStructure(startOf(path)));
+        if (exact.isEmpty()) {
+            exact = filter(fitting, path -> from.isDescribedBy(startOf(path), to));
+        }
+        if (!exact.isEmpty()) {
+            return new Selection(exact.get(0), true);
+        }
+        if (recorded.isEmpty()) {
+            // A listed function remains a candidate only if an earlier function has the same signature.
+            fitting = filter(
+                    fitting, path -> !isListed(path.get(0)) || startOf(path).hasAmbiguousSignature());
+        }
+        for (List<ValueMigration> path : fitting) {
+            if (fitting.stream().allMatch(other -> precedes(path, other))) {
+                boolean mayHavePassed = isListed(path.get(0)) && fits.test(from, outputOf(path));
+                return new Selection(path, !recorded.isEmpty() || !mayHavePassed);
+            }
+        }
+        return fitting.isEmpty() ? withoutFittingFunction() : new Selection(fitting.get(0), false);
+    }
+
+    /** Returns true if the written type could be the input of a function that its writer does not list. */
+    boolean fitsUnlistedFunction() {
+        return !from.isScalar()
+                && fittingPaths().stream()
+                        .flatMap(path -> path.stream().skip(path.size() - 1L))
+                        .anyMatch(last -> !isListed(last));
+    }
+
+    private List<List<ValueMigration>> fittingPaths() {
+        return filter(paths, path -> fits.test(from, startOf(path)));
+    }
+
+    /** Allows a conversion by name only if the written type is evidently newer than the input of each function. */
+    private Selection withoutFittingFunction() {
+        List<List<ValueMigration>> open = filter(
+                paths, path -> !from.isScalar() && startOf(path).kind.equals(from.kind) && !isListed(path.get(0)));
+        if (open.stream().allMatch(path -> path.size() > 1 || hasFieldAddedAfter(startOf(path)))) {
+            return Selection.NONE;
+        }
+        Comparator<List<ValueMigration>> bySharedFields = Comparator.comparingLong(path -> from.fieldNames().stream()
+                .filter(startOf(path).fieldNames()::contains)
+                .count());
+        return new Selection(
+                open.stream().max(bySharedFields.thenComparingInt(List::size)).orElseThrow(), false);
+    }
+
+    private boolean hasFieldAddedAfter(SchemaTypeNode input) {
+        return from.fields.stream().anyMatch(field -> hasPlace(field, to) && !hasPlace(field, input));
+    }
+
+    private boolean hasPlace(SchemaTypeNode.Field field, SchemaTypeNode type) {
+        return type.fields.stream()
+                .anyMatch(other -> (other.name().equals(field.name())
+                                || field.formerNames().contains(other.name()))
+                        && (type.kind.equals(SchemaTypeNode.ENUM) || fits.test(field.type(), other.type())));
+    }
+
+    /** Returns true if a path starts at the same version of the type as another path, or at an earlier one. */
+    private boolean precedes(List<ValueMigration> path, List<ValueMigration> other) {
+        return path.containsAll(other) || (!other.containsAll(path) && fits.test(startOf(path), startOf(other)));
+    }
+
+    /** Returns true if the writer declared a function whose input has the same signature as this function's. */
+    private boolean isListed(ValueMigration migration) {
+        return !migration.input().isScalar()
+                && from.migratedFrom.contains(migration.input().signature());
+    }
+
+    /** If the written type has the listed signature itself, the writer may have meant an earlier function. */
+    private boolean hasPassed(ValueMigration migration) {
+        return isListed(migration) && !from.signature().equals(migration.input().signature());
+    }
+
+    private SchemaTypeNode startOf(List<ValueMigration> path) {
+        return path.isEmpty() ? to : path.get(0).input();
+    }
+
+    private SchemaTypeNode outputOf(List<ValueMigration> path) {
+        return startOf(path.subList(1, path.size()));
+    }
+
+    private static <T> List<T> filter(List<T> list, Predicate<T> test) {
+        return list.stream().filter(test).toList();
+    }
+}

@@ -1,0 +1,266 @@
+package dev.coracle.entities.internal.schema;
+
+import dev.coracle.entities.internal.conversion.ConversionConsistencyCheck;
+import dev.coracle.entities.internal.conversion.ConversionFacts;
+import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
+import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter.Mode;
+import dev.coracle.entities.internal.conversion.SchemaTypeNode;
+import dev.coracle.entities.internal.conversion.ValueSchema;
+import dev.coracle.entities.internal.format.SchemaHistory.Entry;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The recorded schemas of one role, such as the state, as the running version sees them. Applies their
+ * {@link SchemaNotes} to conversions, and derives the notes that the running version records. Immutable.
+ */
+final class RoleHistory {
+    private final List<Entry> entries;
+    private final Function<Entry, ValueSchema> schemas;
+    private final VersionedCodec codec;
+    private final long ownId;
+    private final Mode mode;
+    private final boolean hasLedBefore;
+
+    /** The schema of the shard's most recent leader. */
+    private final @Nullable Entry previous;
+
+    /** The functions that the running version applies to the previous schema. */
+    private final Map<String, String> newFunctions = new HashMap<>();
+
+    /** The notes of the running version's schema. A new schema starts with those of the previous schema. */
+    private final SchemaNotes own;
+
+    private final boolean isNewSchema;
+    private final int ownGeneration;
+
+    /**
+     * Creates the history of a role.
+     *
+     * @param ownId the ID of the running version's schema, or 0 if that version writes no such values
+     * @param hasLedBefore whether the running version has already led the shard
+     */
+    RoleHistory(
+            List<Entry> entries,
+            Function<Entry, ValueSchema> schemas,
+            VersionedCodec codec,
+            long ownId,
+            Mode mode,
+            boolean hasLedBefore) {
+        this.entries = entries;
+        this.schemas = schemas;
+        this.codec = codec;
+        this.ownId = ownId;
+        this.mode = mode;
+        this.hasLedBefore = hasLedBefore;
+        previous = entries.stream()
+                .filter(Entry::isLive)
+                .reduce((first, second) -> second)
+                .orElse(null);
+        Entry known = find(ownId);
+        SchemaNotes inherited = new SchemaNotes(previous == null ? List.of() : previous.notes());
+        if (previous != null && previous.schemaId() != ownId) {
+            ConversionFacts facts = new ConversionFacts(inherited.functions, Map.of(), Set.of());
+            newFunctions.putAll(codec.conversionFrom(
+                            schemas.apply(previous), mode, facts, codec.functionsFor(previous, schemas.apply(previous)))
+                    .functions);
+            inherited.replacedIn.keySet().removeAll(newFunctions.keySet());
+            // A retired schema can return with a new meaning, for example when declarations are deleted.
+            if (known != null
+                    && !known.isLive()
+                    && ((!hasLedBefore && !newFunctions.isEmpty())
+                            || schemas.apply(known).type.hasSameStructure(schemas.apply(previous).type))) {
+                known = null;
+            }
+        }
+        isNewSchema = known == null;
+        own = known == null ? inherited : new SchemaNotes(known.notes());
+        ownGeneration = nextGeneration();
+    }
+
+    /** Returns the entry of a schema with which values are or were stored, or null. */
+    @Nullable
+    Entry find(long schemaId) {
+        return entries.stream()
+                .filter(entry -> entry.schemaId() == schemaId
+                        && (entry.isLive()
+                                || !entry.isUntagged()
+                                || !entry.declarations().isEmpty()))
+                .max(Comparator.comparing(Entry::isLive).thenComparing(entry -> !entry.isUntagged()))
+                .orElse(null);
+    }
+
+    SchemaToSchemaValueConverter conversionOf(Entry entry) {
+        return conversionOf(entry, mode);
+    }
+
+    SchemaToSchemaValueConverter conversionOf(Entry entry, Mode readMode) {
+        if (entry.schemaId() == ownId) {
+            return codec.conversionFrom(schemas.apply(entry), readMode);
+        }
+        SchemaNotes notes = new SchemaNotes(entry.notes());
+        Map<String, String> functions = new HashMap<>();
+        if (entry.isLive() && previous != null) {
+            if (notes.generation <= new SchemaNotes(previous.notes()).generation) {
+                functions.putAll(newFunctions);
+                functions.keySet().removeAll(entry.declarations());
+            }
+            functions.putAll(notes.functions);
+        }
+        // A version's functions are only for the schemas that existed when that version first led the shard.
+        boolean needsNoFunction = hasLedBefore && entry.isLive() && !isNewSchema && notes.hasPassedFunctionsOf(own);
+        return codec.conversionFrom(
+                schemas.apply(entry),
+                readMode,
+                new ConversionFacts(
+                        functions, notes.addedFields, ownId == 0 ? Set.of() : own.typesReplacedBy(notes.generation)),
+                needsNoFunction ? List.of() : codec.functionsFor(entry, schemas.apply(entry)));
+    }
+
+    /**
+     * Describes how the running version would read a schema differently from earlier versions.
+     *
+     * @param declared the declarations that the running version uses for the schema
+     */
+    List<String> inconsistenciesOf(Entry entry, Set<String> declared) {
+        SchemaToSchemaValueConverter conversion = conversionOf(entry);
+        SchemaNotes notes = new SchemaNotes(entry.notes());
+        List<String> problems = new ArrayList<>();
+        Set<String> satisfied = new HashSet<>(declared);
+        if (previous != null && entry.isLive() && !entry.equals(previous) && conversion.problems.isEmpty()) {
+            ConversionConsistencyCheck check = compareWith(previous, entry, notes);
+            problems.addAll(check.problems);
+            satisfied.addAll(check.restoredNames);
+        }
+        problems.addAll(deletedDeclarationsOf(entry, satisfied, entry.isLive()));
+        return problems;
+    }
+
+    /**
+     * Describes the declarations that earlier versions used for a schema, and that the running version lacks.
+     *
+     * @param isChecked whether each deployment so far had to read the schema consistently
+     */
+    List<String> deletedDeclarationsOf(Entry entry, Set<String> declared, boolean isChecked) {
+        SchemaToSchemaValueConverter conversion = conversionOf(entry);
+        SchemaNotes notes = new SchemaNotes(entry.notes());
+        List<String> problems = new ArrayList<>();
+        Set<String> satisfied = new HashSet<>(declared);
+        for (SchemaTypeNode type : schemas.apply(entry).type.reachableTypes()) {
+            String function = notes.functions.get(type.name);
+            if (!conversion.convertedTypes.contains(type.name) && conversion.problems.isEmpty()) {
+                // The type occurs only in dropped fields.
+                satisfied.add(type.name);
+            } else if (function != null
+                    && (entry.declarations().contains(type.name)
+                            || isNewerThanPrevious(notes)
+                            || (!isChecked
+                                    && notes.typesReplacedBy(own.generation).contains(type.name)))
+                    && !function.equals(conversion.functions.get(type.name))
+                    && !conversion.exactInputs.contains(type.name)) {
+                problems.add(SchemaChangeCheck.deleted("migrate declaration for " + type.describe()));
+                satisfied.add(type.name);
+            }
+        }
+        // A function for a whole type replaces the declarations for that type's fields.
+        for (String needed : entry.declarations()) {
+            String type = needed.replaceFirst("\\..*", "");
+            if (satisfied.contains(type)
+                    && (isChecked
+                            || conversion.exactInputs.contains(type)
+                            || !conversion.functions.containsKey(type))) {
+                satisfied.add(needed);
+            }
+        }
+        problems.addAll(SchemaChangeCheck.deletedDeclarations(entry, satisfied));
+        return problems;
+    }
+
+    private boolean isNewerThanPrevious(SchemaNotes notes) {
+        return previous != null && notes.generation > new SchemaNotes(previous.notes()).generation;
+    }
+
+    private ConversionConsistencyCheck compareWith(Entry last, Entry entry, SchemaNotes notes) {
+        Set<String> outdated = new SchemaNotes(last.notes()).typesReplacedBy(notes.generation);
+        return new ConversionConsistencyCheck(conversionOf(last), conversionOf(entry), (stored, later) -> {
+            boolean isConverted = entry.declarations().contains(stored.name);
+            if (later.isScalar() || stored.isScalar()) {
+                return !stored.name.equals(later.name)
+                        && ((isConverted && !later.isPrimitive()) || outdated.contains(later.name));
+            }
+            // The history of a level 9 leader has no notes, so the schemas' own lists of functions count too.
+            return (isConverted && later.hasFunctions() && notes.functions.containsKey(stored.name))
+                    || (isConverted && later.hasFunctionUnknownTo(stored))
+                    || (outdated.contains(later.name) && stored.hasFunctions())
+                    || stored.isMigratedFrom(later);
+        });
+    }
+
+    /** Returns true if the running version converts the previous schema with a function that returns the given type. */
+    boolean addsFunctionFor(SchemaTypeNode type) {
+        return previous != null && conversionOf(previous).hasFunctionFor(type);
+    }
+
+    /** Returns the notes to record for the running version's schema. */
+    List<String> ownNotes() {
+        SchemaNotes notes = new SchemaNotes(isNewSchema ? List.of() : own.encode());
+        notes.generation = ownGeneration;
+        notes.unknownFields.clear();
+
+        return notes.encode();
+    }
+
+    /** Returns the notes to record for another schema than the running version's. */
+    List<String> notesOf(Entry entry) {
+        SchemaNotes notes = new SchemaNotes(entry.notes());
+        SchemaToSchemaValueConverter conversion = conversionOf(entry);
+        if (notes.generation < ownGeneration) {
+            Map<String, String> functions = new HashMap<>(conversion.functions);
+            if (!entry.isLive()) {
+                // The running version may be unable to convert a retired schema, which needs the new functions all the
+                // same.
+                newFunctions.forEach(functions::putIfAbsent);
+                functions.forEach(notes.functions::putIfAbsent);
+            }
+            functions.keySet().forEach(type -> notes.replacedIn.putIfAbsent(type, ownGeneration));
+        }
+        notes.unknownFields.clear();
+        if (entry.isLive()) {
+            notes.unknownFields.addAll(conversion.unknownFields);
+            notes.functions.putAll(conversion.functions);
+            if (conversion.problems.isEmpty()) {
+
+                notes.addedFields.putAll(conversion.addedFields);
+                notes.renames.addAll(conversion.assumedRenames.values());
+            }
+        }
+        return notes.encode();
+    }
+
+    Set<String> unknownFieldsOf(ValueSchema schema) {
+        return codec.conversionFrom(schema, mode).unknownFields;
+    }
+
+    private int nextGeneration() {
+        boolean isRollback = hasLedBefore && !isNewSchema && !own.replacedIn.isEmpty();
+        boolean addsFunction = entries.stream()
+                .filter(Entry::isLive)
+                .anyMatch(entry -> !new SchemaNotes(entry.notes())
+                        .typesReplacedBy(own.generation)
+                        .containsAll(conversionOf(entry).functions.keySet()));
+        return ownId == 0 || isRollback || !addsFunction
+                ? own.generation
+                : 1
+                        + entries.stream()
+                                .mapToInt(entry -> new SchemaNotes(entry.notes()).generation)
+                                .max()
+                                .orElse(0);
+    }
+}

@@ -1,0 +1,77 @@
+package dev.coracle.entities.internal.schema;
+
+import dev.coracle.entities.internal.conversion.ReplacedField;
+import dev.coracle.entities.internal.format.SchemaHistory.Entry;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * The parsed {@linkplain Entry#notes notes} of a recorded schema, which say how earlier deployments read that schema.
+ * Each note consists of words. Level 9 knows only the notes with one word, and ignores the others.
+ */
+final class SchemaNotes {
+    /** The fields, as {@code Type.field}, that the current version lacks because it was rolled back. */
+    final Set<String> unknownFields = new TreeSet<>();
+
+    /** A number that a schema inherits from its predecessor, and that increases when a function is added. */
+    int generation;
+
+    /** Maps a type's name to the first generation in which a function has replaced that type. */
+    final Map<String, Integer> replacedIn = new TreeMap<>();
+
+    /** Maps a type's name to the key of the first function that converts it. */
+    final Map<String, String> functions = new TreeMap<>();
+
+    /** Maps a {@code Type.field} that the schema lacks to the type with which the field was added. */
+    final Map<String, String> addedFields = new TreeMap<>();
+
+    /** The undeclared renames that the shard has accepted. */
+    final Set<ReplacedField> renames = new LinkedHashSet<>();
+
+    SchemaNotes(List<String> notes) {
+        for (String note : notes) {
+            String[] words = note.split(" ", -1);
+            switch (words[0] + "/" + words.length) {
+                case "generation/2" -> generation = Integer.parseInt(words[1]);
+                case "replaced/3" -> replacedIn.put(words[1], Integer.valueOf(words[2]));
+                case "function/3" -> functions.put(words[1], words[2]);
+                case "added/3" -> addedFields.put(words[1], words[2]);
+                case "renamed/5" -> renames.add(new ReplacedField(words[1], words[2], words[3], words[4]));
+                default -> unknownFields.add(note);
+            }
+        }
+    }
+
+    /** Returns the names of the types that a function has replaced in the given generation, or before it. */
+    Set<String> typesReplacedBy(int laterGeneration) {
+        return replacedIn.entrySet().stream()
+                .filter(type -> type.getValue() <= laterGeneration)
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toSet());
+    }
+
+    boolean hasPassedFunctionsOf(SchemaNotes other) {
+        return other.generation > 0
+                && generation >= other.generation
+                && typesReplacedBy(other.generation).isEmpty();
+    }
+
+    List<String> encode() {
+        List<String> notes = new ArrayList<>(unknownFields);
+        if (generation > 0) {
+            notes.add("generation " + generation);
+        }
+        replacedIn.forEach((type, number) -> notes.add("replaced " + type + " " + number));
+        functions.forEach((type, key) -> notes.add("function " + type + " " + key));
+        addedFields.forEach((field, type) -> notes.add("added " + field + " " + type));
+        renames.forEach(field -> notes.add(
+                String.join(" ", "renamed", field.formerType(), field.formerName(), field.type(), field.name())));
+        return notes;
+    }
+}

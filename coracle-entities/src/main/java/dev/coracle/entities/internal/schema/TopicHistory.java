@@ -1,0 +1,103 @@
+package dev.coracle.entities.internal.schema;
+
+import dev.coracle.entities.internal.conversion.ReplacedField;
+import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
+import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter.Mode;
+import dev.coracle.entities.internal.conversion.ValueSchema;
+import dev.coracle.entities.internal.format.SchemaHistory.Entry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The schemas with which a shard has emitted events to one topic. The shard does not know which of them are still
+ * waiting, so a missing declaration fails the affected event instead of the deployment. Thread-safe.
+ */
+final class TopicHistory {
+    private final String topic;
+    private final List<Entry> entries;
+    private final VersionedCodec codec;
+    private final RoleHistory history;
+    private final Map<Long, SchemaToSchemaValueConverter> checked = new ConcurrentHashMap<>();
+
+    TopicHistory(String topic, List<Entry> entries, Map<Long, ValueSchema> schemas, VersionedCodec codec) {
+        this.topic = topic;
+        this.entries = entries;
+        this.codec = codec;
+        // A schema that returns after others may have a new meaning, just like a retired schema.
+        List<Entry> known = entries.stream()
+                .map(entry -> isOwn(entry) && entries.indexOf(entry) < entries.size() - 1 ? entry.retired() : entry)
+                .toList();
+        history = new RoleHistory(
+                known,
+                entry -> Objects.requireNonNull(schemas.get(entry.schemaId())),
+                codec,
+                codec.schema.id,
+                Mode.STRICT,
+                entries.stream().anyMatch(this::isOwn));
+    }
+
+    private boolean isOwn(Entry entry) {
+        return entry.schemaId() == codec.schema.id;
+    }
+
+    /** Converts an event to the running version's schema, or throws if the result is not determined. */
+    byte[] convert(byte[] event, ValueSchema writer) {
+        return checked.computeIfAbsent(writer.id, id -> conversionFrom(writer)).convert(event, writer, codec.schema);
+    }
+
+    private SchemaToSchemaValueConverter conversionFrom(ValueSchema writer) {
+        Entry entry = history.find(writer.id);
+        if (entry == null) {
+            return codec.conversionFrom(writer, Mode.STRICT);
+        }
+        ShardValueReader.refuse(refusalsOf(entry));
+        return history.conversionOf(entry);
+    }
+
+    private List<String> refusalsOf(Entry entry) {
+        SchemaToSchemaValueConverter conversion = history.conversionOf(entry);
+        List<String> refusals = new ArrayList<>(history.deletedDeclarationsOf(entry, conversion.declarations, false));
+        for (ReplacedField rename : new SchemaNotes(entry.notes()).renames) {
+            boolean stillExists = codec.schema.type.reachableTypes().stream()
+                    .anyMatch(type -> type.name.equals(rename.type()) && type.field(rename.name()) != null);
+            if (stillExists
+                    && !conversion.assumedRenames.containsValue(rename)
+                    && !conversion.declarations.contains(rename.formerType())
+                    && !conversion.declarations.contains(rename.formerType() + "." + rename.formerName())) {
+                refusals.add(rename.refusal());
+            }
+        }
+        return refusals;
+    }
+
+    /** Returns the entries to record. The running version's schema comes last. */
+    List<Entry> withOwnVersion() {
+        List<Entry> next = new ArrayList<>();
+        for (Entry entry : entries) {
+            if (!isOwn(entry)) {
+                SchemaToSchemaValueConverter conversion = history.conversionOf(entry);
+                next.add(
+                        conversion.problems.isEmpty() && refusalsOf(entry).isEmpty()
+                                ? new Entry(
+                                        topic,
+                                        entry.schemaId(),
+                                        false,
+                                        true,
+                                        List.copyOf(conversion.declarations),
+                                        history.notesOf(entry))
+                                : new Entry(
+                                        topic,
+                                        entry.schemaId(),
+                                        false,
+                                        true,
+                                        entry.declarations(),
+                                        history.notesOf(entry.retired())));
+            }
+        }
+        next.add(new Entry(topic, codec.schema.id, false, true, List.of(), history.ownNotes()));
+        return next;
+    }
+}

@@ -1,0 +1,208 @@
+package dev.coracle.entities.schemas;
+
+import dev.coracle.Codec;
+import dev.coracle.effects.Topic;
+import dev.coracle.entities.Command;
+import dev.coracle.entities.Entity;
+import dev.coracle.entities.EntityType;
+import dev.coracle.entities.EntityView;
+import dev.coracle.entities.Query;
+import java.math.BigDecimal;
+import java.util.List;
+import java.util.Map;
+
+/** Versions of an entity type that differ in their state. {@code BARE} is a version without its declarations. */
+interface AccountVersions {
+    static <S> Topic<S> topic(Class<S> state) {
+        return Topic.of("single", Codec.records(state));
+    }
+
+    static <S> Topic<List<S>> listTopic(Class<S> state) {
+        return Topic.of("list", Codec.list(Codec.records(state)));
+    }
+
+    /** Stores its value, and emits it to both topics. */
+    interface Store<S> extends Command<S, Void> {
+        S value();
+
+        @Override
+        @SuppressWarnings("unchecked")
+        default Void run(Entity<S> entity) {
+            entity.set(value());
+            entity.emit(topic((Class<S>) value().getClass()), value());
+            entity.emit(listTopic((Class<S>) value().getClass()), List.of(value()));
+            return null;
+        }
+    }
+
+    interface Fetch<S> extends Query<S, S> {
+        @Override
+        default S run(EntityView<S> entity) {
+            return entity.state();
+        }
+    }
+
+    interface Named {
+        record Account(String name, long cents) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        record Get() implements Request, Fetch<Account> {}
+
+        EntityType<Account> BARE = EntityType.of("accounts", Account.class, Request.class);
+    }
+
+    interface Held {
+        record Account(String holder, long cents) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        record Get() implements Request, Fetch<Account> {}
+
+        EntityType<Account> BARE = EntityType.of("accounts", Account.class, Request.class);
+        EntityType<Account> TYPE = BARE.renamedField(Account.class, "name", "holder");
+    }
+
+    interface Available {
+        record AccountV2(String holder, long cents) {}
+
+        record Account(String holder, long cents, long available) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        record Get() implements Request, Fetch<Account> {}
+
+        EntityType<Account> BARE = EntityType.of("accounts", Account.class, Request.class);
+        EntityType<Account> TYPE = BARE.migrate(AccountV2.class, old -> new Account(old.holder, old.cents, old.cents));
+    }
+
+    interface Small {
+        record Account(int amount) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        record Get() implements Request, Fetch<Account> {}
+
+        EntityType<Account> BARE = EntityType.of("accounts", Account.class, Request.class);
+    }
+
+    interface Wide {
+        record Account(long amount) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        record Get() implements Request, Fetch<Account> {}
+
+        EntityType<Account> BARE = EntityType.of("accounts", Account.class, Request.class);
+        EntityType<Account> TYPE = BARE.migrate(Small.Account.class, old -> new Account(old.amount * 100L));
+    }
+
+    interface Limited {
+        record Account(long amount, int limit) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        record Get() implements Request, Fetch<Account> {}
+
+        EntityType<Account> BARE = EntityType.of("accounts", Account.class, Request.class);
+        EntityType<Account> TYPE = BARE.migrate(Wide.Account.class, old -> new Account(old.amount, 1000));
+    }
+
+    interface Boxed {
+        record Account(long amount, Integer limit) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        record Get() implements Request, Fetch<Account> {}
+
+        EntityType<Account> BARE = EntityType.of("accounts", Account.class, Request.class);
+    }
+
+    interface Decimal {
+        record Account(BigDecimal amount) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        record Get() implements Request, Fetch<Account> {}
+
+        EntityType<Account> BARE = EntityType.of("accounts", Account.class, Request.class);
+    }
+
+    interface Euros {
+        record Account(long euros) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        record Get() implements Request, Fetch<Account> {}
+
+        EntityType<Account> BARE = EntityType.of("accounts", Account.class, Request.class);
+    }
+
+    interface Cents {
+        record Account(long cents) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        record Get() implements Request, Fetch<Account> {}
+
+        EntityType<Account> BARE = EntityType.of("accounts", Account.class, Request.class);
+        EntityType<Account> TYPE = BARE.migrate(Euros.Account.class, old -> new Account(old.euros * 100));
+    }
+
+    interface ThreePots {
+        enum Pot {
+            CASH,
+            BONUS,
+            GIFT
+        }
+
+        record Account(Map<Pot, Long> cents) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        record Get() implements Request, Fetch<Account> {}
+
+        EntityType<Account> BARE = EntityType.of("accounts", Account.class, Request.class);
+    }
+
+    interface TwoPots {
+        enum Pot {
+            CASH,
+            BONUS
+        }
+
+        record Account(Map<Pot, Long> cents) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        record Get() implements Request, Fetch<Account> {}
+
+        EntityType<Account> BARE = EntityType.of("accounts", Account.class, Request.class);
+        EntityType<Account> TYPE =
+                BARE.migrate(ThreePots.Pot.class, Pot.class, old -> old == ThreePots.Pot.CASH ? Pot.CASH : Pot.BONUS);
+    }
+}

@@ -1,0 +1,127 @@
+package dev.coracle.entities.schemas;
+
+import static dev.coracle.entities.schemas.AccountVersions.listTopic;
+import static dev.coracle.entities.schemas.AccountVersions.topic;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.coracle.Codec;
+import dev.coracle.effects.Topic;
+import dev.coracle.entities.EntityRef;
+import dev.coracle.entities.EntityType;
+import dev.coracle.entities.TestEntities;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.SchemaTaggedValue;
+import dev.coracle.entities.schemas.AccountVersions.Cents;
+import dev.coracle.entities.schemas.AccountVersions.Euros;
+import dev.coracle.entities.schemas.AccountVersions.Held;
+import dev.coracle.entities.schemas.AccountVersions.Named;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Publishes events with another version than the one that emitted them. Each host has an empty directory. */
+class EventConversionTest {
+    private final RedeployableShard shard = new RedeployableShard();
+
+    private String tryDeploy(EntityType<?> type, int level) {
+        shard.level = level;
+        shard.directory = new RedeployableShard.Directory();
+        shard.directory.topics = List.of(topic(type.stateClass()), listTopic(type.stateClass()));
+        return shard.tryDeploy(type);
+    }
+
+    private <S> EntityRef<S> deploy(EntityType<S> type, int level) {
+        assertThat(tryDeploy(type, level)).isEmpty();
+        return shard.caller(type).of("a");
+    }
+
+    private <T> List<T> published(Topic<T> topic) {
+        return shard.events.stream()
+                .filter(event -> event.topic().equals(topic.name()))
+                .map(event -> topic.codec().decode(shard.machine.convertEvent(topic, event.event())))
+                .toList();
+    }
+
+    private void emitEurosAndCents() {
+        deploy(Euros.BARE, 10).call(new Euros.Put(new Euros.Account(5))).join();
+        deploy(Cents.TYPE, 10).call(new Cents.Put(new Cents.Account(7))).join();
+    }
+
+    @Test
+    void eventsAreConvertedAndWaitWhileTheirFunctionIsMissing() {
+        emitEurosAndCents();
+        shard.admin().migrate(progress -> {}).join();
+        deploy(Cents.BARE, 10);
+        assertThatThrownBy(() -> published(topic(Cents.Account.class))).hasMessageContaining("was deleted");
+        deploy(Cents.TYPE, 10);
+        assertThat(published(topic(Cents.Account.class))).containsExactly(new Cents.Account(500), new Cents.Account(7));
+        assertThat(published(listTopic(Cents.Account.class)))
+                .containsExactly(List.of(new Cents.Account(500)), List.of(new Cents.Account(7)));
+    }
+
+    @Test
+    void anEventIsConvertedAlthoughItsLeaderHadNoPublisher() {
+        shard.level = 10;
+        shard.deploy(Euros.BARE)
+                .of("a")
+                .call(new Euros.Put(new Euros.Account(5)))
+                .join();
+        deploy(Cents.TYPE, 10);
+        assertThat(published(topic(Cents.Account.class))).containsExactly(new Cents.Account(500));
+    }
+
+    @Test
+    void aNewFunctionForEventsWaitsForLevel10() {
+        deploy(Euros.BARE, 9).call(new Euros.Put(new Euros.Account(5))).join();
+        assertThat(tryDeploy(Cents.TYPE, 9)).contains("require --level 10");
+        deploy(Euros.BARE, 10);
+        deploy(Cents.TYPE, 10);
+        assertThat(published(topic(Cents.Account.class))).containsExactly(new Cents.Account(500));
+    }
+
+    @Test
+    void anEventOfALevel9BackupWaitsUntilItsSchemaIsKnown() {
+        deploy(Euros.BARE, 9).call(new Euros.Put(new Euros.Account(5))).join();
+        deploy(Cents.TYPE, 10);
+        assertThatThrownBy(() -> published(topic(Cents.Account.class))).hasMessageContaining("without a schema");
+        deploy(Euros.BARE, 10);
+        assertThat(published(topic(Euros.Account.class))).containsExactly(new Euros.Account(5));
+    }
+
+    @Test
+    void anUndeclaredRenameAndCustomCodecsKeepPublishing() {
+        deploy(Named.BARE, 9).call(new Named.Put(new Named.Account("Ann", 5))).join();
+        deploy(Named.BARE, 10);
+        deploy(Held.BARE, 10).call(new Held.Put(new Held.Account("Bob", 7))).join();
+        Codec<Held.Account> records = Codec.records(Held.Account.class);
+        for (Codec<Held.Account> codec : List.of(records, Codec.<Held.Account>of(records::encode, records::decode))) {
+            assertThat(published(Topic.of("single", codec)))
+                    .containsExactly(new Held.Account("Ann", 5), new Held.Account("Bob", 7));
+        }
+        byte[] likeATag = SchemaTaggedValue.byId(42, new byte[] {1});
+        assertThat(shard.machine.convertEvent(Topic.of("raw", Codec.bytes()), likeATag))
+                .isEqualTo(likeATag);
+    }
+
+    /** Released bytes must stay readable: add a file instead of changing this one. */
+    @Test
+    void theFormatsAreThoseOfTheFixture(@TempDir Path folder) throws IOException {
+        emitEurosAndCents();
+        Path file = folder.resolve("accounts.schema");
+        List.of(Euros.BARE, Cents.TYPE).forEach(type -> TestEntities.checkSchema(type, file));
+        HexFormat hex = HexFormat.of();
+        List<String> lines = new ArrayList<>(Files.readAllLines(file));
+        lines.removeIf(line -> line.startsWith("# "));
+        shard.machine.rows().stream()
+                .filter(row -> row.key()[0] == RowKeys.SCHEMAS)
+                .forEach(row -> lines.add(hex.formatHex(row.key()) + " " + hex.formatHex(row.value())));
+        shard.events.forEach(event -> lines.add(event.topic() + " " + hex.formatHex(event.event())));
+        assertThat(lines).isEqualTo(Files.readAllLines(Path.of("src/test/resources/schemas-10.txt")));
+    }
+}

@@ -1,0 +1,292 @@
+package dev.coracle.entities.schemas;
+
+import static dev.coracle.entities.schemas.RandomVersion.pick;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+
+/**
+ * A random history of an application's classes, which converts values eagerly, one release at a time. It uses no code
+ * of the product. A value maps the ID of each field, including nested ones, to a number. An absent field is null.
+ */
+final class HistoryModel {
+    /** The classes of the application. The outer record contains the other two. */
+    enum Part {
+        OUTER,
+        NESTED,
+        COLOR
+    }
+
+    /** Each type before {@code OPTIONAL} can be widened to the next one. */
+    enum Type {
+        INT,
+        LONG,
+        BOXED,
+        OPTIONAL,
+        TEXT,
+        NESTED,
+        NESTED_LIST,
+        COLOR;
+
+        boolean isPrimitive() {
+            return this == INT || this == LONG;
+        }
+
+        boolean isNumber() {
+            return compareTo(TEXT) <= 0;
+        }
+    }
+
+    enum Change {
+        NONE,
+        ADD,
+        REORDER,
+        WIDEN,
+        RENAME,
+        DROP,
+        FUNCTION_KEEPING_NAMES,
+        FUNCTION_RENAMING,
+        FUNCTION_ADDING,
+        FUNCTION_REMOVING,
+        FUNCTION_TO_TEXT;
+
+        boolean isFunction() {
+            return compareTo(DROP) > 0;
+        }
+    }
+
+    /** A field or an enum constant. */
+    record Field(int id, String name, Type type) {
+        @Override
+        public String toString() {
+            return type + " " + name + "#" + id;
+        }
+    }
+
+    /** One version of a class, and the change that has led to it. */
+    record Version(Change change, List<Field> fields) {
+        Field withId(long id) {
+            return fields.stream().filter(field -> field.id == id).findFirst().orElse(null);
+        }
+
+        boolean has(String name) {
+            return fields.stream().anyMatch(field -> field.name.equals(name));
+        }
+
+        List<String> layout() {
+            return fields.stream().map(field -> field.type + field.name).toList();
+        }
+    }
+
+    /** The ID of the outer record's enum field, whose number is a constant's ID. */
+    static final int COLOR = 0;
+
+    final List<Map<Part, Version>> releases = new ArrayList<>();
+
+    private final Random random;
+    private int nextId = COLOR + 1;
+
+    HistoryModel(Random random) {
+        this.random = random;
+        Field nested = newField(random.nextBoolean() ? Type.NESTED : Type.NESTED_LIST);
+        releases.add(new EnumMap<>(Map.of(
+                Part.OUTER,
+                        new Version(
+                                Change.NONE,
+                                List.of(
+                                        newField(Type.INT),
+                                        nested,
+                                        new Field(COLOR, "color", Type.COLOR),
+                                        newField(Type.LONG))),
+                Part.NESTED, new Version(Change.NONE, List.of(newField(Type.INT), newField(Type.LONG))),
+                Part.COLOR,
+                        new Version(
+                                Change.NONE,
+                                List.of(newField(Type.COLOR), newField(Type.COLOR), newField(Type.COLOR))))));
+    }
+
+    int latest() {
+        return releases.size() - 1;
+    }
+
+    Version version(int release, Part part) {
+        return releases.get(release).get(part);
+    }
+
+    /** Adds a release. It may reuse the names that no release since {@code oldest} has. */
+    void addRelease(int oldest) {
+        Map<Part, Version> release = new EnumMap<>(Part.class);
+        for (Part part : Part.values()) {
+            List<Change> changes = part == Part.COLOR
+                    ? List.of(Change.ADD, Change.REORDER, Change.RENAME, Change.FUNCTION_REMOVING)
+                    : List.of(Change.values());
+            Change change = random.nextInt(part == Part.OUTER ? 1 : 3) == 0 ? pick(changes, random) : Change.NONE;
+            Version next = change(part, change, oldest);
+            // The manual requires a record to differ from the versions that a function separates it from.
+            boolean repeats = IntStream.rangeClosed(0, latest())
+                    .anyMatch(old -> version(old, part).layout().equals(next.layout())
+                            && (change.isFunction() || hasFunction(part, old, latest())));
+            release.put(part, repeats ? change(part, Change.NONE, oldest) : next);
+        }
+        releases.add(release);
+    }
+
+    private Version change(Part part, Change change, int oldest) {
+        List<Field> fields = new ArrayList<>(version(latest(), part).fields);
+        List<Field> editable = fields.stream()
+                .filter(each -> part == Part.COLOR || change == Change.RENAME || each.type.isNumber())
+                .toList();
+        Field field = pick(editable, random);
+        int index = fields.indexOf(field);
+        boolean isPossible = switch (change) {
+            case WIDEN -> field.type.compareTo(Type.OPTIONAL) < 0;
+            case DROP, FUNCTION_REMOVING -> editable.size() > 1;
+            case FUNCTION_KEEPING_NAMES, FUNCTION_TO_TEXT -> field.type.isPrimitive();
+            default -> true;
+        };
+        switch (isPossible ? change : Change.NONE) {
+            case NONE -> {}
+            case ADD, FUNCTION_ADDING ->
+                fields.add(
+                        random.nextInt(fields.size() + 1),
+                        new Field(
+                                nextId++,
+                                freeName(part, oldest),
+                                part == Part.COLOR ? Type.COLOR : Type.values()[random.nextInt(5)]));
+            case REORDER -> Collections.shuffle(fields, random);
+            case WIDEN -> fields.set(index, new Field(field.id, field.name, Type.values()[field.type.ordinal() + 1]));
+            case RENAME, FUNCTION_RENAMING ->
+                fields.set(index, new Field(field.id, freeName(part, oldest), field.type));
+            case DROP, FUNCTION_REMOVING -> fields.remove(index);
+            case FUNCTION_KEEPING_NAMES ->
+                fields.set(index, new Field(field.id, field.name, field.type == Type.INT ? Type.LONG : Type.INT));
+            case FUNCTION_TO_TEXT -> fields.set(index, new Field(field.id, field.name, Type.TEXT));
+        }
+        return new Version(isPossible ? change : Change.NONE, fields);
+    }
+
+    private Field newField(Type type) {
+        return new Field(nextId, "f" + nextId++, type);
+    }
+
+    private String freeName(Part part, int oldest) {
+        return releases.stream()
+                .flatMap(release -> release.get(part).fields.stream())
+                .map(Field::name)
+                .filter(name -> releases.stream()
+                        .skip(oldest)
+                        .noneMatch(release -> release.get(part).has(name)))
+                .findFirst()
+                .orElse("f" + nextId++);
+    }
+
+    /** Returns true if two different fields have had the same name since the given release. */
+    boolean reusesName(int since) {
+        List<Field> all = releases.stream()
+                .skip(since)
+                .flatMap(release -> release.values().stream())
+                .flatMap(version -> version.fields.stream())
+                .toList();
+        return all.stream()
+                .anyMatch(
+                        field -> all.stream().anyMatch(other -> field.name.equals(other.name) && field.id != other.id));
+    }
+
+    /** Returns true if the latest release has a name that was gone after a function since the given release. */
+    boolean reusesInputName(int since) {
+        for (Part part : Part.values()) {
+            for (int release = since + 1; release < latest(); release++) {
+                Version output = version(release, part);
+                if (output.change.isFunction()
+                        && version(release - 1, part).fields.stream()
+                                .anyMatch(field -> !output.has(field.name)
+                                        && version(latest(), part).has(field.name))) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    boolean hasFunction(Part part, int from, int to) {
+        return IntStream.rangeClosed(from + 1, to)
+                .anyMatch(release -> version(release, part).change.isFunction());
+    }
+
+    List<Field> numbers(int release) {
+        return releases.get(release).values().stream()
+                .flatMap(version -> version.fields.stream())
+                .filter(field -> field.type.isNumber())
+                .toList();
+    }
+
+    Map<Integer, Long> randomValue(int release) {
+        Map<Integer, Long> value = new TreeMap<>();
+        for (Field field : numbers(release)) {
+            if (random.nextInt(4) > 0) {
+                value.put(field.id, 1L + random.nextInt(999));
+            } else if (field.type.isPrimitive()) {
+                value.put(field.id, 0L);
+            }
+        }
+        value.put(COLOR, (long) pick(version(release, Part.COLOR).fields, random).id);
+        return value;
+    }
+
+    /** Rewrites the given classes of a value in each release after {@code from}, up to {@code to}. */
+    Map<Integer, Long> upgrade(Map<Integer, Long> written, Set<Part> parts, int from, int to) {
+        Map<Integer, Long> value = new TreeMap<>(written);
+        for (int release = from + 1; release <= to; release++) {
+            for (Part part : parts) {
+                Version next = version(release, part);
+                if (part == Part.COLOR && next.withId(value.get(COLOR)) == null) {
+                    value.put(COLOR, (long) next.fields.get(0).id);
+                }
+                version(release - 1, part).fields.stream()
+                        .filter(field -> next.withId(field.id) == null)
+                        .forEach(field -> value.remove(field.id));
+                for (Field field : next.fields) {
+                    if (next.change.isFunction() && field.type.isNumber()) {
+                        // Skipping, repeating or reordering functions changes the result.
+                        value.put(field.id, 3 * value.getOrDefault(field.id, 0L) + release);
+                    } else if (field.type.isPrimitive()) {
+                        value.putIfAbsent(field.id, 0L);
+                    }
+                }
+            }
+        }
+        return value;
+    }
+
+    /** Returns what an older release reads, or null if it must refuse the value. A caller ignores unknown fields. */
+    Map<Integer, Long> downgrade(Map<Integer, Long> written, int from, int to, boolean isCaller) {
+        if (hasFunction(Part.OUTER, to, from)
+                || hasFunction(Part.NESTED, to, from)
+                || version(to, Part.COLOR).withId(written.get(COLOR)) == null) {
+            return null;
+        }
+        Map<Integer, Long> value = new TreeMap<>(written);
+        for (Field field : numbers(from)) {
+            Field older = numbers(to).stream()
+                    .filter(each -> each.id == field.id)
+                    .findFirst()
+                    .orElse(null);
+            Long number = older == null ? value.remove(field.id) : value.get(field.id);
+            boolean isEmpty = number == null || (number == 0 && field.type.isPrimitive());
+            if (older == null ? !isEmpty && !isCaller : number == null && older.type.isPrimitive()) {
+                return null;
+            }
+        }
+        numbers(to).stream()
+                .filter(field -> field.type.isPrimitive())
+                .forEach(field -> value.putIfAbsent(field.id, 0L));
+        return value;
+    }
+}

@@ -1,0 +1,272 @@
+package dev.coracle.entities.schemas;
+
+import dev.coracle.Codec;
+import dev.coracle.effects.Topic;
+import dev.coracle.entities.Command;
+import dev.coracle.entities.Entity;
+import dev.coracle.entities.EntityType;
+import dev.coracle.entities.EntityView;
+import dev.coracle.entities.Query;
+import dev.coracle.entities.Table;
+import dev.coracle.entities.schemas.HistoryModel.Field;
+import dev.coracle.entities.schemas.HistoryModel.Part;
+import dev.coracle.entities.schemas.HistoryModel.Version;
+import java.lang.reflect.RecordComponent;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+
+/** The classes and declarations of one release of a {@link HistoryModel}. The outer record has every role. */
+@SuppressWarnings("unchecked") // The generated classes are known only at run time.
+public final class HistoryRelease {
+    /** Stores its value as the state and as a row, and emits it. */
+    public interface Write<S> extends Command<S, Void> {
+        @Override
+        default Void run(Entity<S> entity) {
+            S value = (S) component(this, 0);
+            entity.set(value);
+            entity.table(releaseOf(this).table).put(1L, value);
+            entity.emit(releaseOf(this).topic, value);
+            return null;
+        }
+    }
+
+    /** Returns the state, as a result that can be stored. */
+    public interface ReadState<S> extends Command<S, S> {
+        @Override
+        default S run(Entity<S> entity) {
+            return entity.state();
+        }
+    }
+
+    /** Returns the row. */
+    public interface ReadRow<S> extends Query<S, S> {
+        @Override
+        default S run(EntityView<S> entity) {
+            return (S) entity.table(releaseOf(this).table).get(1L).orElseThrow();
+        }
+    }
+
+    /** The ways in which an application declares its history. */
+    enum Style {
+        /** Each function returns the input of the next one. */
+        CHAINED,
+        /** Like {@code CHAINED}, but renames and drops stay declared on the current class where that is possible. */
+        ON_CURRENT_CLASS,
+        /** Each function returns the current class. */
+        DIRECT
+    }
+
+    final int number;
+
+    /** The oldest release whose values the declarations cover. */
+    final int oldest;
+
+    final Topic<Object> topic;
+    EntityType<Object> type;
+
+    private final HistoryModel model;
+    private final Style style;
+    private final GeneratedClasses classes = new Loader();
+    private final Table<Long, Object> table;
+    private final Map<Class<?>, RecordComponent[]> components = new HashMap<>();
+
+    /** Creates the latest release. Its change of the class {@code forgotten} is undeclared, unless that is null. */
+    HistoryRelease(HistoryModel model, Style style, int oldest, Part forgotten) {
+        this.model = model;
+        this.style = style;
+        this.oldest = oldest;
+        number = model.latest();
+        for (Part part : Part.values()) {
+            IntStream.rangeClosed(oldest, number).forEach(release -> addClass(part, release));
+        }
+        List<String> requests = List.of("Write", "ReadState", "ReadRow");
+        classes.addSealedInterface("Request", requests);
+        for (String name : requests) {
+            String handler = "L" + HistoryRelease.class.getName().replace('.', '/') + "$" + name + "<LOUTER;>;";
+            classes.addRecord(name, name.equals("Write") ? Map.of("value", "LOUTER;") : Map.of(), "LRequest;", handler);
+        }
+        Class<Object> state = classes.get("OUTER");
+        topic = Topic.of("events", Codec.records(state));
+        table = Table.of("rows", Long.class, state);
+        type = EntityType.of("accounts", state, classes.get("Request")).tables(table);
+        for (Part part : Part.values()) {
+            declare(part, part == forgotten);
+        }
+    }
+
+    private final class Loader extends GeneratedClasses {
+        HistoryRelease release() {
+            return HistoryRelease.this;
+        }
+    }
+
+    private static HistoryRelease releaseOf(Object generated) {
+        return ((Loader) generated.getClass().getClassLoader()).release();
+    }
+
+    private String nameOf(Part part, int release) {
+        return part + (release == number ? "" : "V" + release);
+    }
+
+    private void addClass(Part part, int release) {
+        Map<String, String> fields = new LinkedHashMap<>();
+        for (Field field : model.version(release, part).fields()) {
+            fields.put(
+                    field.name(),
+                    switch (field.type()) {
+                        case INT -> "I";
+                        case LONG -> "J";
+                        case BOXED -> "Ljava/lang/Long;";
+                        case OPTIONAL -> "Ljava/util/Optional<Ljava/lang/Long;>;";
+                        case TEXT -> "Ljava/lang/String;";
+                        case NESTED -> "LNESTED;";
+                        case NESTED_LIST -> "Ljava/util/List<LNESTED;>;";
+                        case COLOR -> "LCOLOR;";
+                    });
+        }
+        if (part == Part.COLOR) {
+            classes.addEnum(nameOf(part, release), List.copyOf(fields.keySet()));
+        } else {
+            classes.addRecord(nameOf(part, release), fields);
+        }
+    }
+
+    private void declare(Part part, boolean forgetsLatest) {
+        int owner = number;
+        Set<String> declared = new HashSet<>();
+        for (int release = number; release > oldest; release--) {
+            int before = release - 1;
+            boolean isForgotten = forgetsLatest && release == number;
+            if (model.version(release, part).change().isFunction() && !isForgotten) {
+                int target = style == Style.DIRECT ? number : owner;
+                type = type.migrate(
+                        classes.get(nameOf(part, before)),
+                        classes.get(nameOf(part, target)),
+                        old -> build(
+                                part, target, model.upgrade(parse(part, before, old), Set.of(part), before, target)));
+                owner = before;
+                declared.clear();
+            }
+            for (Field former : model.version(before, part).fields()) {
+                if (!model.version(owner, part).has(former.name()) && declared.add(former.name()) && !isForgotten) {
+                    declareField(part, owner, former);
+                }
+            }
+        }
+    }
+
+    private void declareField(Part part, int release, Field former) {
+        Field field = model.version(release, part).withId(former.id());
+        boolean fitsCurrent = IntStream.rangeClosed(release, number)
+                .mapToObj(later -> model.version(later, part))
+                .allMatch(later -> !later.has(former.name())
+                        && (field == null
+                                || (later.withId(field.id()) != null
+                                        && later.withId(field.id()).name().equals(field.name()))));
+        int owner = style == Style.ON_CURRENT_CLASS && fitsCurrent ? number : release;
+        if (part != Part.COLOR) {
+            Class<Record> record = classes.get(nameOf(part, owner));
+            type = field == null
+                    ? type.droppedField(record, former.name())
+                    : type.renamedField(record, former.name(), field.name());
+        } else if (field != null) {
+            type = type.renamedConstant(
+                    (Enum<?>) build(part, owner, Map.of(HistoryModel.COLOR, (long) field.id())), former.name());
+        }
+    }
+
+    Command<Object, Object> write(Map<Integer, Long> value) {
+        return (Command<Object, Object>) create("Write", build(Part.OUTER, number, value));
+    }
+
+    Command<Object, Object> readState() {
+        return (Command<Object, Object>) create("ReadState");
+    }
+
+    Query<Object, Object> readRow() {
+        return (Query<Object, Object>) create("ReadRow");
+    }
+
+    private Object build(Part part, int release, Map<Integer, Long> value) {
+        Version version = model.version(release, part);
+        if (part == Part.COLOR) {
+            return classes.get(nameOf(part, release))
+                    .getEnumConstants()[version.fields().indexOf(version.withId(value.get(HistoryModel.COLOR)))];
+        }
+        return create(
+                nameOf(part, release),
+                version.fields().stream().map(field -> build(field, value)).toArray());
+    }
+
+    private Object build(Field field, Map<Integer, Long> value) {
+        Long content = value.get(field.id());
+        return switch (field.type()) {
+            case INT -> content.intValue();
+            case LONG, BOXED -> content;
+            case OPTIONAL -> Optional.ofNullable(content);
+            case TEXT -> content == null ? null : content.toString();
+            case NESTED -> build(Part.NESTED, number, value);
+            case NESTED_LIST -> List.of(build(Part.NESTED, number, value));
+            case COLOR -> build(Part.COLOR, number, value);
+        };
+    }
+
+    Map<Integer, Long> parse(Object outer) {
+        return parse(Part.OUTER, number, outer);
+    }
+
+    private Map<Integer, Long> parse(Part part, int release, Object object) {
+        List<Field> fields = model.version(release, part).fields();
+        Map<Integer, Long> value = new TreeMap<>();
+        for (Field field : fields) {
+            if (object instanceof Enum<?> constant) {
+                if (field.name().equals(constant.name())) {
+                    value.put(HistoryModel.COLOR, (long) field.id());
+                }
+                continue;
+            }
+            Object content = component(object, fields.indexOf(field));
+            content = content instanceof Optional<?> optional
+                    ? optional.orElse(null)
+                    : content instanceof List<?> list
+                            ? list.stream().findFirst().orElse(null)
+                            : content;
+            if (content instanceof Record || content instanceof Enum) {
+                value.putAll(parse(content instanceof Enum ? Part.COLOR : Part.NESTED, number, content));
+            } else if (content != null) {
+                value.put(field.id(), Long.valueOf(content.toString()));
+            }
+        }
+        return value;
+    }
+
+    private Object create(String name, Object... arguments) {
+        try {
+            return classes.get(name).getConstructors()[0].newInstance(arguments);
+        } catch (ReflectiveOperationException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private static Object component(Object record, int index) {
+        RecordComponent component =
+                releaseOf(record).components.computeIfAbsent(record.getClass(), Class::getRecordComponents)[index];
+        try {
+            return component.getAccessor().invoke(record);
+        } catch (ReflectiveOperationException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "release " + number + " with declarations since " + oldest;
+    }
+}

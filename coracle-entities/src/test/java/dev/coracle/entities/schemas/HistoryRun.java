@@ -1,0 +1,359 @@
+package dev.coracle.entities.schemas;
+
+import static dev.coracle.entities.schemas.RandomVersion.pick;
+
+import dev.coracle.effects.Once;
+import dev.coracle.entities.EntityRef;
+import dev.coracle.entities.TestEntities;
+import dev.coracle.entities.internal.shard.InMemoryShard;
+import dev.coracle.entities.schemas.HistoryModel.Change;
+import dev.coracle.entities.schemas.HistoryModel.Part;
+import dev.coracle.entities.schemas.HistoryRelease.Style;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
+
+/** Deploys one random history on a shard, and compares each value that a release reads with the {@link HistoryModel}. */
+final class HistoryRun {
+    private record Value(int release, Map<Integer, Long> numbers) {}
+
+    private record Event(Value value, byte[] bytes) {}
+
+    /** An export file and a backup of the same moment. */
+    private record Copy(HistoryRelease release, Map<String, Value> states, byte[] file, InMemoryShard backup) {}
+
+    private final Random random;
+    private final HistoryModel model;
+    private final Style style;
+    private final Path schemaFile;
+    private final boolean usesSchemaFile;
+    private final RedeployableShard shard = new RedeployableShard();
+    private final List<String> trace = new ArrayList<>();
+    private final List<HistoryRelease> deployed = new ArrayList<>();
+    private final Map<String, Value> states = new TreeMap<>();
+    private final Map<String, Value> results = new TreeMap<>();
+    private final List<Event> events = new ArrayList<>();
+
+    private HistoryRelease current;
+    private Copy copy;
+    private int reads;
+
+    /** The oldest release whose values may still be stored. */
+    private int oldest;
+
+    /** The oldest release that the declarations in the stored schemas cover. */
+    private int oldestDeclared;
+
+    HistoryRun(long seed, Path schemaFile) {
+        this.schemaFile = schemaFile;
+        random = new Random(new SplittableRandom(seed).nextLong());
+        model = new HistoryModel(random);
+        style = pick(List.of(Style.values()), random);
+        usesSchemaFile = seed % 4 == 0;
+        shard.level = 9 + random.nextInt(2);
+        trace.add("seed " + seed + ", " + style + ", level " + shard.level);
+    }
+
+    void run() throws IOException {
+        Files.deleteIfExists(schemaFile);
+        for (int count = 2 + random.nextInt(5); upgrade() && model.releases.size() < count; ) {
+            if (random.nextInt(4) == 0) {
+                migrate();
+            }
+            if (random.nextInt(4) == 0) {
+                rollBack();
+            }
+            // Some histories reuse a name while stored values still have it.
+            model.addRelease(random.nextInt(8) == 0 ? model.latest() : oldest);
+        }
+        // The manual forbids a rollback past deleted declarations, so the old release may refuse every value.
+        HistoryRelease older = pick(deployed, random);
+        if (older.number < oldest
+                && !model.reusesName(0)
+                && tryDeploy(shard, older).isEmpty()) {
+            // In a result, a rename without its declaration is a valid removal and addition.
+            results.clear();
+            readAll(older);
+        }
+    }
+
+    /** Deploys the model's latest release. Returns false if the history ends here, because the release has a mistake. */
+    private boolean upgrade() throws IOException {
+        trace.add(model.latest() + ": " + model.releases.get(model.latest()));
+        boolean hasMistake = current != null && random.nextInt(6) == 0;
+        HistoryRelease next = hasMistake ? withMistake() : new HistoryRelease(model, style, oldest, null);
+        boolean isDeclared = !hasMistake && !model.reusesName(oldest) && !model.reusesInputName(oldestDeclared);
+        if (isDeclared && current != null && !model.reusesName(current.oldest)) {
+            call(next, current);
+        }
+        boolean passesBuild = passesBuild(next);
+        String refusal = tryDeploy(shard, next);
+        require(refusal.isEmpty() || !passesBuild || !usesSchemaFile, "checkSchema has missed: " + refusal);
+        require(!isDeclared || (refusal.isEmpty() && passesBuild), "a declared change is refused: " + refusal);
+        if (!refusal.isEmpty()) {
+            return false;
+        }
+        current = next;
+        deployed.add(next);
+        write(next);
+        readAll(next);
+        if (isDeclared) {
+            HistoryRelease caller = pick(deployed, random);
+            if (caller.number >= oldest && !model.reusesName(caller.oldest)) {
+                call(caller, next);
+                states.forEach((key, value) -> compare(
+                        "an old caller's state",
+                        value,
+                        caller,
+                        false,
+                        true,
+                        () -> entity(shard, caller, key).find().join().orElseThrow()));
+            }
+            useCopy();
+        }
+        return isDeclared;
+    }
+
+    /** Deletes declarations too early, or forgets one without which the change is not a valid other change. */
+    private HistoryRelease withMistake() {
+        Part part = pick(List.of(Part.values()), random);
+        boolean forgets = random.nextBoolean()
+                && EnumSet.of(Change.RENAME, Change.DROP, Change.FUNCTION_REMOVING, Change.FUNCTION_TO_TEXT)
+                        .contains(model.version(model.latest(), part).change());
+        trace.add(forgets ? "forget the change of " + part : "delete declarations too early");
+        return new HistoryRelease(
+                model, style, forgets ? oldest : random.nextInt(oldest, model.latest()), forgets ? part : null);
+    }
+
+    private boolean passesBuild(HistoryRelease release) {
+        try {
+            if (usesSchemaFile) {
+                TestEntities.checkSchema(release.type, schemaFile);
+            }
+            return true;
+        } catch (AssertionError refusal) {
+            trace.add(refusal.getMessage());
+            return false;
+        }
+    }
+
+    private String tryDeploy(RedeployableShard target, HistoryRelease release) {
+        trace.add("deploy " + release + (target.equals(shard) ? "" : " on another shard"));
+        if (random.nextInt(4) == 0) {
+            target.directory = new RedeployableShard.Directory();
+        }
+        target.directory.topics = target.level > 9 ? List.of(release.topic) : List.of();
+        return target.tryDeploy(release.type);
+    }
+
+    private void write(HistoryRelease release) {
+        String key = "k" + states.size();
+        Value value = new Value(release.number, model.randomValue(release.number));
+        entity(shard, release, key).call(release.write(value.numbers)).join();
+        entity(shard, release, key)
+                .call(release.readState(), Once.key("result"))
+                .join();
+        states.put(key, value);
+        results.put(key, value);
+        if (shard.level > 9) {
+            events.add(
+                    new Event(value, shard.events.get(shard.events.size() - 1).event()));
+        }
+    }
+
+    /** Sends a command to a leader of another release. */
+    private void call(HistoryRelease caller, HistoryRelease leader) {
+        Value value = new Value(caller.number, model.randomValue(caller.number));
+        compare("a command", value, leader, caller.number <= leader.number, false, () -> {
+            entity(shard, caller, "called").call(caller.write(value.numbers)).join();
+            return entity(shard, leader, "called").call(leader.readState()).join();
+        });
+    }
+
+    private void readAll(HistoryRelease reader) {
+        boolean isAllowed = reader.number >= oldest;
+        states.forEach((key, value) -> {
+            EntityRef<Object> entity = entity(shard, reader, key);
+            switch (reads++ % 3) {
+                case 0 ->
+                    compare(
+                            "a state",
+                            value,
+                            reader,
+                            isAllowed,
+                            false,
+                            () -> entity.call(reader.readState()).join());
+                case 1 ->
+                    compare(
+                            "a row",
+                            value,
+                            reader,
+                            isAllowed,
+                            false,
+                            () -> entity.query(reader.readRow()).join());
+                default ->
+                    compare(
+                            "a found state",
+                            value,
+                            reader,
+                            isAllowed,
+                            true,
+                            () -> entity.find().join().orElseThrow());
+            }
+        });
+        results.forEach((key, value) -> compare(
+                "a stored result",
+                value,
+                reader,
+                isAllowed,
+                true,
+                () -> entity(shard, reader, key)
+                        .call(reader.readState(), Once.key("result"))
+                        .join()));
+        for (Event event : events) {
+            compare(
+                    "an event",
+                    event.value,
+                    reader,
+                    reader.equals(current) && event.value.release >= reader.oldest && !model.reusesName(0),
+                    false,
+                    () -> reader.topic.codec().decode(shard.machine.convertEvent(reader.topic, event.bytes)));
+        }
+    }
+
+    private void migrate() throws IOException {
+        trace.add("migrate");
+        shard.advance(Duration.ofDays(2));
+        results.clear();
+        oldestDeclared = current.oldest;
+        require(shard.admin().migrate(progress -> {}).join().declarationsCanBeDeleted(), "the migration has failed");
+        states.replaceAll((key, value) -> new Value(current.number, expected(value, current.number, false)));
+        if (random.nextInt(4) > 0) {
+            oldest = current.number;
+            if (usesSchemaFile) {
+                Files.write(
+                        schemaFile,
+                        Files.readAllLines(schemaFile).stream()
+                                .filter(line -> !line.startsWith("#earlier"))
+                                .toList());
+            }
+            if (random.nextBoolean()) {
+                current = new HistoryRelease(model, style, oldest, null);
+                require(passesBuild(current) && tryDeploy(shard, current).isEmpty(), "declarations cannot be deleted");
+                deployed.add(current);
+            }
+        }
+    }
+
+    private void rollBack() {
+        List<HistoryRelease> allowed = deployed.stream()
+                .filter(each -> each.number >= oldest && !model.reusesName(each.oldest))
+                .toList();
+        if (allowed.isEmpty()) {
+            return;
+        }
+        HistoryRelease older = pick(allowed, random);
+        require(tryDeploy(shard, older).isEmpty(), "a rollback is refused");
+        write(older);
+        readAll(older);
+        if (random.nextBoolean()) {
+            require(tryDeploy(shard, current).isEmpty(), "the return from a rollback is refused");
+            readAll(current);
+        } else {
+            // The next release follows the rollback directly.
+            shard.directory = new RedeployableShard.Directory();
+            current = older;
+        }
+    }
+
+    private void useCopy() throws IOException {
+        if (copy != null && copy.release.number >= oldest && random.nextBoolean()) {
+            RedeployableShard other = new RedeployableShard(shard);
+            boolean isBackup = random.nextBoolean();
+            if (isBackup) {
+                other.machine = copy.backup;
+            }
+            String refusal = tryDeploy(other, current);
+            boolean isCovered = !isBackup || copy.release.oldest >= oldest;
+            require(refusal.isEmpty() || !isCovered, "a backup is refused: " + refusal);
+            try {
+                if (!isBackup) {
+                    other.importFile(copy.file);
+                }
+            } catch (IOException | RuntimeException e) {
+                require(
+                        e.toString().contains("Finish the upgrade, or restore")
+                                || model.reusesName(copy.release.oldest),
+                        "an import is refused: " + e);
+                return;
+            }
+            if (refusal.isEmpty()) {
+                copy.states.forEach((key, value) -> compare(
+                        "a copy",
+                        value,
+                        current,
+                        true,
+                        false,
+                        () -> entity(other, current, key)
+                                .call(current.readState())
+                                .join()));
+            }
+        } else if (random.nextInt(6) == 0) {
+            trace.add("export and back up");
+            copy = new Copy(current, new TreeMap<>(states), shard.exportFile(), shard.machine);
+            shard.deploy(current.type);
+        }
+    }
+
+    private Map<Integer, Long> expected(Value value, int reader, boolean isCaller) {
+        return value.release <= reader
+                ? model.upgrade(value.numbers, EnumSet.allOf(Part.class), value.release, reader)
+                : model.downgrade(value.numbers, value.release, reader, isCaller);
+    }
+
+    private void compare(
+            String what,
+            Value value,
+            HistoryRelease reader,
+            boolean mustSucceed,
+            boolean isCaller,
+            Supplier<Object> read) {
+        Map<Integer, Long> expected = expected(value, reader.number, isCaller);
+        String subject = what + " of release " + value.release + " in " + reader;
+        try {
+            Map<Integer, Long> actual = reader.parse(read.get());
+            if (expected != null && (what.equals("a copy") || what.startsWith("an old"))) {
+                // Without the shard's history, a number that was added and then boxed is null instead of 0.
+                expected.entrySet()
+                        .removeIf(field -> field.getValue() == 0
+                                && !actual.containsKey(field.getKey())
+                                && !value.numbers.containsKey(field.getKey()));
+            }
+            require(actual.equals(expected), "misread " + subject + ": " + actual + " instead of " + expected);
+        } catch (CompletionException | IllegalArgumentException refusal) {
+            require(
+                    expected == null || !mustSucceed || model.hasFunction(Part.COLOR, reader.number, value.release),
+                    "refused " + subject + ": " + refusal.getMessage());
+        }
+    }
+
+    private static EntityRef<Object> entity(RedeployableShard target, HistoryRelease caller, String key) {
+        return target.caller(caller.type).of(key);
+    }
+
+    private void require(boolean holds, String violation) {
+        if (!holds) {
+            throw new AssertionError(violation + "\n" + String.join("\n", trace));
+        }
+    }
+}

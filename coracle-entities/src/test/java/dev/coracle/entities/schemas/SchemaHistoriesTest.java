@@ -1,0 +1,38 @@
+package dev.coracle.entities.schemas;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.testkit.internal.base.LogOutputSuppressor;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the {@link HistoryRun}s that {@code coracle.seed} (the first seed) and {@code coracle.seeds} (their number) select. */
+@Tag("slow")
+class SchemaHistoriesTest {
+    @Test
+    void aValueIsReadAsIfEachReleaseHadRewrittenIt(@TempDir Path folder) {
+        long first = Long.getLong("coracle.seed", 0);
+        long end = first + Long.getLong("coracle.seeds", 200);
+        System.out.println("SchemaHistoriesTest: seeds " + first + " to " + (end - 1));
+        List<Long> failed = LogOutputSuppressor.during(() -> LongStream.range(first, end)
+                .filter(seed -> fails(seed, folder))
+                .boxed()
+                .toList());
+        assertThat(failed).as("the failed seeds").isEmpty();
+    }
+
+    private static boolean fails(long seed, Path folder) {
+        try {
+            new HistoryRun(seed, folder.resolve("accounts.schema")).run();
+            return false;
+        } catch (AssertionError | IOException | RuntimeException failure) {
+            System.out.println("Seed " + seed + " has failed: " + failure);
+            return true;
+        }
+    }
+}
