@@ -154,8 +154,12 @@ class MixedEntitiesTest {
         assertThat(released.perform("rows", pairs.get(0).payee)).isEqualTo("[3, 64, 32, 1]");
     }
 
+    static Stream<Path> releasesWithoutSearches() throws IOException {
+        return releases().stream().filter(version -> version.endsWith("9e2ff4b3") || version.endsWith("ead0210e"));
+    }
+
     @ParameterizedTest(allowZeroInvocations = true)
-    @MethodSource("dev.coracle.examples.ReleasedEntitiesTest#releases")
+    @MethodSource("releasesWithoutSearches")
     void newKindsOfReadsGetARightAnswerOrAClearError(Path version) throws Exception {
         startCluster(version, false);
         released.perform("open", "ann");
