@@ -11,10 +11,12 @@ import dev.coracle.entities.EntityType;
 import dev.coracle.entities.internal.client.EntityClient;
 import dev.coracle.entities.internal.client.EntityShardRouter;
 import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.FieldSearch;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.schema.EntitySchema;
+import dev.coracle.entities.internal.schema.StateField;
 import dev.coracle.entities.internal.shard.ShardAccess;
 import dev.coracle.entities.reads.Orders;
 import dev.coracle.entities.reads.Orders.Customer;
@@ -28,6 +30,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Indexes across deployments. A search that takes one request has used the index. */
@@ -160,6 +163,22 @@ class FieldIndexTest implements EntityShardRouter.Shard {
         assertThat(usesIndex(Orders.type(3), "amount", 9900)).isTrue();
         assertThat(shard.machine.warnings()).isEmpty();
         assertThatThrownBy(() -> usesIndex(Orders.type(2), "amount", 99)).hasMessageContaining("cannot decode");
+    }
+
+    @Test
+    void theHistoryOverrulesACallerThatMissesAConversion() {
+        fill(10, Orders.type(1).index("amount"));
+        shard.deploy(Orders.type(3).index("amount"));
+        List<Long> ids = Stream.of(1, 3)
+                .map(release -> EntitySchema.of(Orders.type(release)).version().state.schema.id)
+                .toList();
+
+        ShardResponse response =
+                shard.machine.query(new FieldSearch("amount", StateField.hash("=9900"), "k98", 1, ids, ids.get(1)));
+
+        assertThat(FieldSearch.Candidates.CODEC.decode(response.orThrow()).states())
+                .extracting(item -> RowKeys.textAt(item.row(), 1))
+                .containsExactly("k99");
     }
 
     @Test

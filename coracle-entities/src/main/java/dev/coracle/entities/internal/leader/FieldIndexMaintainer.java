@@ -173,8 +173,10 @@ public final class FieldIndexMaintainer {
         }
         RecordedSchemas recorded = schemas.recorded();
         StateField field = StateField.of(schemas.own.state.schema, path);
+        List<Long> converted = StoredFieldReader.convertedSchemas(recorded, path);
         return StoredFieldReader.liveStateSchemas(recorded).stream()
                         .allMatch(entry -> !entry.isUntagged()
+                                && !converted.contains(entry.schemaId())
                                 && field.isReadUnchanged(recorded.schemaOf(entry), schemas.own.state))
                 ? null
                 : "does not cover values that need a conversion. Run `coracle entities migrate`";

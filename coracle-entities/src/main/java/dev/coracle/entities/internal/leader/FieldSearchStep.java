@@ -23,6 +23,7 @@ final class FieldSearchStep {
     private final ShardSchemas schemas;
     private final RowSource rows;
     private final FieldSearch search;
+    private final List<Long> comparable;
     private final StoredFieldReader field;
     private final ResponseEncoder encoder;
     private final List<ShardRowPage.Item> candidates = new ArrayList<>();
@@ -35,6 +36,11 @@ final class FieldSearchStep {
         this.schemas = schemas;
         this.rows = rows;
         this.search = search;
+        // The history may know of a conversion that the caller cannot see in the two schemas.
+        List<Long> converted = StoredFieldReader.convertedSchemas(schemas.recorded(), search.field());
+        comparable = search.comparable().stream()
+                .filter(id -> id == search.schema() || !(converted.contains(id) || converted.contains(search.schema())))
+                .toList();
         field = new StoredFieldReader(schemas, search.field());
         encoder = ResponseEncoder.ofStates(
                 schemas, new ShardRequest.ListStates(search.after(), search.limit(), 0, search.schema()));
@@ -43,7 +49,7 @@ final class FieldSearchStep {
     ShardResponse run(FieldIndexMaintainer indexes) {
         RecordedSchemas recorded = schemas.recorded();
         List<SchemaHistory.Entry> others = StoredFieldReader.liveStateSchemas(recorded).stream()
-                .filter(entry -> entry.isUntagged() || !search.comparable().contains(entry.schemaId()))
+                .filter(entry -> entry.isUntagged() || !comparable.contains(entry.schemaId()))
                 .toList();
         List<byte[]> otherSchemas = others.stream()
                 .filter(entry -> !entry.isUntagged())
@@ -81,7 +87,7 @@ final class FieldSearchStep {
 
     private void visit(byte[] key, byte[] row) {
         SchemaTaggedValue state = StoredFieldReader.stateIn(row);
-        long hash = search.comparable().contains(state.schemaId()) ? field.hashIn(state) : 0;
+        long hash = comparable.contains(state.schemaId()) ? field.hashIn(state) : 0;
         if (hash == 0 || hash == search.valueHash()) {
             byte[] value = encoder.encode(state.bytes());
             candidates.add(new ShardRowPage.Item(key, value));

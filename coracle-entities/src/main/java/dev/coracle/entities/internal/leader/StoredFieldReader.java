@@ -30,6 +30,19 @@ final class StoredFieldReader {
                 .toList();
     }
 
+    /** Returns the IDs of the schemas in which, according to the history, a declaration applies to the field. */
+    static List<Long> convertedSchemas(RecordedSchemas recorded, String path) {
+        return recorded.history.entries().stream()
+                .filter(entry -> entry.role().equals(SchemaHistory.STATE)
+                        && !entry.isUntagged()
+                        && !entry.declarations().isEmpty())
+                .filter(entry -> StateField.find(recorded.schemaOf(entry), path)
+                        .filter(field -> entry.declarations().stream().anyMatch(field::isAffectedBy))
+                        .isPresent())
+                .map(SchemaHistory.Entry::schemaId)
+                .toList();
+    }
+
     static SchemaTaggedValue stateIn(byte[] row) {
         return new SchemaTaggedValue(RowValueFormats.STATE.decode(row).value());
     }

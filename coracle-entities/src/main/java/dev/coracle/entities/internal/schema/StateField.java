@@ -152,7 +152,8 @@ public final class StateField {
         return owner.fields.stream().anyMatch(field -> field.formerNames().contains(name));
     }
 
-    private boolean isAffectedBy(String declaration) {
+    /** Returns true if a declaration, in the form {@code Type} or {@code Type.field}, may change this field. */
+    public boolean isAffectedBy(String declaration) {
         return declaration.equals(type.name)
                 || declaration.startsWith(type.name + ".")
                 || steps.stream()
