@@ -134,6 +134,8 @@ public final class LostMemberSimulation {
         live().forEach(host -> cluster.startFirst(host, size));
         awaitHealth();
         if (cluster instanceof MultiGroupCluster) {
+            // Let the leader raise the level that pausing moves needs.
+            processes.run(STEP.multipliedBy(2));
             operator = HostClient.builder()
                     .addresses(processes.addresses())
                     .open(processes.bootClient().world());

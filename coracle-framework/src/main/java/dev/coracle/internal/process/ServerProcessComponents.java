@@ -65,13 +65,13 @@ import dev.coracle.internal.status.HostedGroupsStatus;
 import dev.coracle.internal.tls.CertificateRoles;
 import dev.coracle.internal.tls.MemberCertificateChecker;
 import dev.coracle.internal.tls.OpenPortDetector;
-import dev.coracle.internal.version.CheckpointFormatActivator;
 import dev.coracle.internal.version.ClusterMinimumVersionRaiser;
 import dev.coracle.internal.version.DataDirectoryDowngradeGuard;
 import dev.coracle.internal.version.MemberVersionProvider;
 import dev.coracle.internal.version.MemberVersionRpc;
 import dev.coracle.internal.version.MemberVersionTracker;
 import dev.coracle.internal.version.RaiseMinimumVersionTask;
+import dev.coracle.internal.version.RequiredVersionActivator;
 import dev.coracle.internal.world.BlockingWaitUtils;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
@@ -399,7 +399,8 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
             ApplicationKindRecorder.watch(replica.replayedKind(), settings.kind, node, directory, worker);
         }
         if (settings.isOnDisk()) {
-            new CheckpointFormatActivator(node, replica, root.gate(), worker, timing).poll();
+            new RequiredVersionActivator(CompatibilityVersion.CHECKPOINTS, node, replica, root.gate(), worker, timing)
+                    .poll();
         }
     }
 
@@ -411,6 +412,12 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
                     new LostMemberRemover(local, reachability, worker, timing, wait, settings.minimumMembers);
             lostMembers = remover;
             remover.poll();
+            if (settings.isHost()) {
+                // Pausing moves needs this level, which cannot be raised once a host is down.
+                new RequiredVersionActivator(
+                                CompatibilityVersion.PLACEMENT, node, root.replica(), root.gate(), worker, timing)
+                        .poll();
+            }
         }
     }
 

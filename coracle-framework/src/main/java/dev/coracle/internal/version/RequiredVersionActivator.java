@@ -13,13 +13,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Raises the cluster's required version to {@link CompatibilityVersion#CHECKPOINTS} as soon as all members have
- * disk-based state machines. That version allows checkpoints, which are snapshots made of files.
- */
-public final class CheckpointFormatActivator {
+/** Raises the cluster's required version as soon as all members support it, without waiting for a request that needs it. */
+public final class RequiredVersionActivator {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
+    private final CompatibilityVersion version;
     private final DeferredRaftNodeReference node;
     private final ReplicatedState<?, ?> replica;
     private final CommandVersionGate gate;
@@ -27,12 +25,14 @@ public final class CheckpointFormatActivator {
     private final MemberTiming timing;
     private final AtomicBoolean explained = new AtomicBoolean();
 
-    public CheckpointFormatActivator(
+    public RequiredVersionActivator(
+            CompatibilityVersion version,
             DeferredRaftNodeReference node,
             ReplicatedState<?, ?> replica,
             CommandVersionGate gate,
             World.Worker worker,
             MemberTiming timing) {
+        this.version = version;
         this.node = node;
         this.replica = replica;
         this.gate = gate;
@@ -41,17 +41,17 @@ public final class CheckpointFormatActivator {
     }
 
     /**
-     * If this member is the leader, tries to raise the cluster's required version to the one that allows checkpoints.
+     * If this member is the leader, tries to raise the cluster's required version.
      * Repeats once per election timeout until the version has been raised.
      */
     public void poll() {
-        if (replica.required().covers(CompatibilityVersion.CHECKPOINTS)) {
+        if (replica.required().covers(version)) {
             return;
         }
         RaftNode running = node.get();
         if (running != null && running.view().leader() == node.id()) {
             gate.pass(
-                    CompatibilityVersion.CHECKPOINTS,
+                    version,
                     timing.requestDeadlineNanos(),
                     ReplyCallbackFactory.of(none -> {}, this::explain),
                     () -> {});
@@ -61,7 +61,7 @@ public final class CheckpointFormatActivator {
 
     private void explain(Failure failure) {
         if (explained.compareAndSet(false, true)) {
-            LOG.info("the cluster cannot require checkpoints yet, and will retry: {}", failure.text());
+            LOG.info("the cluster cannot require {} yet, and will retry: {}", version, failure.text());
         }
     }
 }
