@@ -216,16 +216,20 @@ public final class LostMemberSimulation {
         if (count == 2 && operator != null) {
             delayNewReplicas();
         }
-        if (liveVoters() >= minimum && groups.stream().allMatch(this::hasLiveMajority)) {
+        if (!mayRemove()) {
+            pass(WAIT.plus(MOST_OF_WAIT));
+            await(
+                    Promise.STATUS_EXPLAINS,
+                    () -> mayRemove() || warnings().toString().contains(" is blocked: "));
+        }
+        // A group may have regained its majority, because a restarted leader's replica is running again.
+        if (mayRemove()) {
             await(
                     Promise.LOST_IS_REMOVED,
                     () -> cluster.leader() >= 0
                             && unreachable.keySet().stream()
                                     .noneMatch(host -> configuration(cluster).contains(cluster.id(host))));
             awaitWrites();
-        } else {
-            pass(WAIT.plus(MOST_OF_WAIT));
-            await(Promise.STATUS_EXPLAINS, () -> warnings().toString().contains(" is blocked: "));
         }
         heal();
     }
@@ -333,6 +337,10 @@ public final class LostMemberSimulation {
                 removed.add(id);
             }
         }
+    }
+
+    private boolean mayRemove() {
+        return liveVoters() >= minimum && groups.stream().allMatch(this::hasLiveMajority);
     }
 
     private boolean hasLiveMajority(RaftGroupTracker<?, ?> group) {
