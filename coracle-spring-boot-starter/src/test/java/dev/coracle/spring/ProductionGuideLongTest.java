@@ -49,6 +49,7 @@ class ProductionGuideLongTest {
     private static final Path TLS_FILE = ROOT.resolve("coracle-framework/src/test/resources/tls/shared-new.pem");
 
     private static final int COUNTERS = 16;
+    private static final String STARTED = "the application has started";
 
     record Counter(long value) {
         static final EntityType<Counter> TYPE = EntityType.of("counters", Counter.class, Request.class);
@@ -78,6 +79,7 @@ class ProductionGuideLongTest {
         /** Runs until it is killed, or until the test's JVM exits. */
         public static void main(String[] arguments) throws IOException {
             SpringApplication.run(Application.class, arguments);
+            System.out.println(STARTED);
             System.in.transferTo(OutputStream.nullOutputStream());
             System.exit(0);
         }
@@ -140,6 +142,7 @@ class ProductionGuideLongTest {
             StoppedHost.restore(folder.resolve("data4"), StoppedHost.Source.host(backup));
         }
         start(4, addresses.subList(4, 5));
+        Await.until("the restored host has started", () -> log(4).contains(STARTED));
         try (HostClient client = connect(addresses.subList(4, 5))) {
             for (int counter = 0; counter < COUNTERS; counter++) {
                 assertThat(add(client, counter, 0, "restored"))
