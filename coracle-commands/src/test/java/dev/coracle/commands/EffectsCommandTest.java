@@ -97,7 +97,7 @@ class EffectsCommandTest {
 
             assertThat(run(0, "require", "--level=10")).contains("requires level 10");
             assertThat(run(1, "require", "--application-version=1")).contains("has application version 0");
-            assertThat(run(2, "require", "--level=109")).contains("level: 99 must be from 5 to");
+            assertThat(run(2, "require", "--level=99")).contains("level: 99 must be from 5 to");
         }
     }
 }

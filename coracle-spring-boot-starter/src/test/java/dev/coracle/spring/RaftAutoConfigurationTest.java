@@ -213,6 +213,10 @@ class RaftAutoConfigurationTest {
                 "requestObserver",
                 "listener",
                 "publisher",
+                "backupEvery",
+                "backupDirectory",
+                "backupKeep",
+                "backupTarget",
                 "tls");
         Set<String> options = new TreeSet<>();
         for (Method method : RaftBuilder.class.getMethods()) {

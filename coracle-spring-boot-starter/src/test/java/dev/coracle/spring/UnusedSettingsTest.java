@@ -60,7 +60,7 @@ class UnusedSettingsTest {
             election-ticks=7 heartbeat-ticks=7 snapshot-entries=7 snapshot-bytes=7MB snapshot-interval=7s catch-up-entries=7
             max-snapshot-transfers=7 snapshot-bytes-per-second=7MB segment-bytes=7MB max-entry-bytes=7MB max-pending-bytes=7MB
             daemon-threads=false older-members=true application-version=7 effects-since=7 max-effect-bytes=7MB keep-keys=7h
-            accept-codec-shape=shape-1a2b3c4d skip-entry=7:7 certificate-roles=true ssl.bundle=missing
+            backup.keep=3 accept-codec-shape=shape-1a2b3c4d skip-entry=7:7 certificate-roles=true ssl.bundle=missing
             tls-file=missing client.repeat-lost-queries=false""".split("\\s+"));
 
     private static final List<String> OTHER_VALUES = List.of(
