@@ -37,6 +37,10 @@ unpack_promtool() {
     PATH=$PATH:$folder/usr/bin
 }
 
+require_go() {
+    has go || { echo ".ci/run: this step needs Go 1.21 or later on the PATH" >&2 && return 1; }
+}
+
 has_go() {
     [[ -x /usr/lib/go-1.19/bin/go && -d /usr/share/gocode/src/go.etcd.io/etcd/contrib/raftexample ]]
 }

@@ -25,11 +25,23 @@ jobs:
         steps:
           - format strict
           - full verify race
+          - conformance go
+          - api upgrade
           - long
           - background
           - deployment newcomer embedding demo torture-store
     steps:
       - uses: actions/checkout@v5
+        with:
+          # The steps api and upgrade build the newest release from the history.
+          fetch-depth: 0
+      - if: matrix.steps == 'conformance go'
+        uses: actions/setup-go@v6
+        with:
+          go-version: stable
+          cache: false
+      - if: matrix.steps == 'long'
+        run: sudo apt-get update && sudo apt-get install -y protobuf-compiler
       - uses: actions/setup-java@v5
         with:
           distribution: temurin

@@ -247,12 +247,10 @@ class EffectsInProcessesTest {
     }
 
     static List<Path> release() throws IOException {
-        return Released.versions().stream()
-                .filter(version -> version.endsWith("a5da3a54"))
-                .toList();
+        return Released.matching(version -> version.endsWith("a5da3a54"));
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("release")
     void anApplicationOfAReleaseGainsEffectsInARollingUpgrade(Path release) throws Exception {
         for (String address : addresses) {

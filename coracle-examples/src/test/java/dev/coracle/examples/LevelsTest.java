@@ -134,9 +134,7 @@ class LevelsTest {
     private long sum;
 
     static List<Path> release() throws IOException {
-        return Released.versions().stream()
-                .filter(version -> version.endsWith("86047c16"))
-                .toList();
+        return Released.matching(version -> version.endsWith("86047c16"));
     }
 
     static Stream<Arguments> machines() throws IOException {
@@ -152,7 +150,7 @@ class LevelsTest {
     }
 
     @Tag("long")
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("release")
     void aMixedStoreLogsNothingNewAndGoesBack(Path release) throws Exception {
         process = Released.start(release, LevelParticipant.class);
@@ -195,7 +193,7 @@ class LevelsTest {
     }
 
     @Tag("long")
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("machines")
     void level5WaitsForTheLastReleasedMemberAndThenKeepsItOut(Path release, String machine) throws Exception {
         process = Released.start(release, LevelParticipant.class);
@@ -255,7 +253,7 @@ class LevelsTest {
     }
 
     @Tag("long")
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("release")
     void aReleasedLeaderOnDiskDoesNotTakeLevel5ForADisk(Path release) throws Exception {
         process = Released.start(release, LevelParticipant.class);

@@ -123,7 +123,7 @@ class MixedEffectsTest {
         }
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("dev.coracle.server.testing.Released#withPlacement")
     void eachVersionLeadsEffectsAndMovesAndTheWayBackStaysOpen(Path version) throws Exception {
         process = Released.start(version, TillParticipant.class);

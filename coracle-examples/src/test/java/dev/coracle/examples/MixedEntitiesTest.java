@@ -73,7 +73,7 @@ class MixedEntitiesTest {
         }
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("releases")
     void eachVersionFinishesTheWorkOfTheOther(Path version) throws Exception {
         startCluster(version, false);
@@ -109,7 +109,7 @@ class MixedEntitiesTest {
         }
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("dev.coracle.examples.ReleasedEntitiesTest#releases")
     void fieldsOfTheReleasesValuesAndCallsCanBeReorderedFromLevel9(Path version) throws Exception {
         startCluster(version, true);

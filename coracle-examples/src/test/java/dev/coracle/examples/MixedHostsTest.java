@@ -67,7 +67,7 @@ class MixedHostsTest {
         return Released.oldestAndNewest(Released.withPlacement());
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("releases")
     void eachVersionServesTheOther(Path version) throws Exception {
         process = Released.start(version, HostParticipant.class);

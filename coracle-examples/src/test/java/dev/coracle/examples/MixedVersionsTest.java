@@ -78,7 +78,7 @@ class MixedVersionsTest {
         process.destroyForcibly().waitFor();
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("mixtures")
     void eachVersionServesTheOther(Path release, Kind kind) throws Exception {
         version = release;

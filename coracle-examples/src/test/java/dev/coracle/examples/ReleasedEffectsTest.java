@@ -96,7 +96,7 @@ class ReleasedEffectsTest {
         hosts.clear();
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("members")
     void aMemberOrItsBackupGoesOn(Path version, String name, boolean restored) throws Exception {
         unpack(version, "effects");
@@ -131,7 +131,7 @@ class ReleasedEffectsTest {
         assertThat(unchecked.keySet()).allMatch(key -> key.endsWith(name.equals("heap") ? ".disk" : ".heap"));
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("placed")
     void theHostsFinishTheirMoveTheirDeletionAndTheirEffects(Path version) throws Exception {
         unpack(version, "placed");
@@ -162,7 +162,7 @@ class ReleasedEffectsTest {
         checkGroups(folder);
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("backups")
     void aBackupOfTheHostsIsRestored(Path version, String name) throws Exception {
         unpack(version, "placed");

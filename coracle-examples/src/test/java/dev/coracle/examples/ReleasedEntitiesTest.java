@@ -100,14 +100,14 @@ class ReleasedEntitiesTest {
         }
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("releases")
     void theHostsKeepTheirDataAndFinishTheirWork(Path version) throws Exception {
         expected = Released.unpack(version, "entities", folder);
         checkCluster(folder, 3);
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("backups")
     void aRestoredBackupKeepsItsDataAndFinishesItsWork(Path version, String name) throws Exception {
         expected = Released.unpack(version, "entities", folder);

@@ -87,7 +87,7 @@ class ReleasedMemberTest {
     }
 
     /** The released member gets votes that carry a commit index, and the empty entries of the check. */
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("dev.coracle.server.testing.Released#oldestAndNewest()")
     void aReleasedVoterCountsWhenThisVersionChangesTheVoters(Path version, @TempDir Path folder) throws Exception {
         Process founder = startFounder(version, folder.resolve("1"));
@@ -112,7 +112,7 @@ class ReleasedMemberTest {
         }
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("dev.coracle.server.testing.Released#newest")
     void allAreReplacedUnderLoad(Path version, @TempDir Path folder) throws Exception {
         Process founder = startFounder(version, folder.resolve("1"));

@@ -109,7 +109,7 @@ class ReleasedPlacementTest {
         return old;
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("dev.coracle.examples.EffectsInProcessesTest#release")
     void nothingMovesBeforeTheLastHostIsUpgradedAndAnOldClientFollows(Path release) throws Exception {
         addresses = Ports.addresses(4);
@@ -151,7 +151,7 @@ class ReleasedPlacementTest {
         assertThat(startOld(release).waitFor()).as("the way back is closed").isNotZero();
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("dev.coracle.examples.EffectsInProcessesTest#release")
     void aBackupThroughANewHostHasTheGroupsThatOnlyOldOnesRun(Path release) throws Exception {
         addresses = Ports.addresses(2);

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** A program that was compiled against a released version runs with this one. */
 @Tag("slow")
 class ReleasedProgramsTest {
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("dev.coracle.server.testing.Released#versions")
     void aProgramOfThenRuns(Path version, @TempDir Path folder) throws Exception {
         String classPath;

@@ -83,7 +83,7 @@ class ReleasedSchemasTest {
         Orders.fixed = false;
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("releases")
     void upgradedHostsKeepTheirDataAndFinishTheirWork(Path version) throws Exception {
         expected = Released.unpack(version, "schemas", folder);
@@ -105,7 +105,7 @@ class ReleasedSchemasTest {
         finishWork(folder);
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("backups")
     void aRestoredBackupKeepsItsDataAndFinishesItsWork(Path version, String name, int shards) throws Exception {
         expected = Released.unpack(version, "schemas", folder);
@@ -120,7 +120,7 @@ class ReleasedSchemasTest {
         finishWork(restored);
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("releases")
     void anImportedExportKeepsItsDataAndFinishesItsWork(Path version) throws Exception {
         expected = Released.unpack(version, "schemas", folder);
@@ -134,7 +134,7 @@ class ReleasedSchemasTest {
         finishWork(imported);
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("releases")
     void theSchemaFileAcceptsOnlyATypeThatReadsItsValues(Path version) throws Exception {
         Released.unpack(version, "schemas", folder);

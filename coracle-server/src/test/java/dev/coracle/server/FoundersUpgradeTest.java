@@ -71,7 +71,7 @@ class FoundersUpgradeTest {
         }
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("versions")
     void podsThatKeepOrLoseTheirVolumesStayInTheCluster(Path version) throws Exception {
         startOlder(version, 0, 1, 2);
@@ -95,7 +95,7 @@ class FoundersUpgradeTest {
         Await.until("it votes", () -> voters(last).equals(List.of(2L, id(first), id(last))));
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("versions")
     void anOlderLaterPodKeepsEmptiedFoundersFromFounding(Path version) throws Exception {
         startOlder(version, 0, 3);

@@ -91,7 +91,7 @@ class ReleasedHostsTest {
         started.forEach(RaftHost::close);
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("versions")
     void theHostsGoOn(Path version) throws Exception {
         Map<String, String> expected = Released.unpack(version, "hosts", folder);
@@ -122,7 +122,7 @@ class ReleasedHostsTest {
         assertGoesOn(host, expected);
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("versions")
     void theirBackupsAreRestored(Path version) throws Exception {
         Map<String, String> expected = Released.unpack(version, "hosts", folder);
@@ -139,7 +139,7 @@ class ReleasedHostsTest {
         }
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("versions")
     void theBackupOfOneGroupIsRestored(Path version) throws Exception {
         Map<String, String> expected = Released.unpack(version, "hosts", folder);

@@ -59,7 +59,7 @@ class ReleasedStoreTest {
     }
 
     /** The first member is the program with the settings of then, the others are embedded. */
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("versions")
     void aStoreGoesOn(Path version, @TempDir Path folder) throws Exception {
         Map<String, String> expected = Released.unpack(version, "store", folder);
@@ -84,7 +84,7 @@ class ReleasedStoreTest {
         }
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("versions")
     void itsBackupsAreRestored(Path version, @TempDir Path folder) throws Exception {
         Map<String, String> expected = Released.unpack(version, "store", folder);

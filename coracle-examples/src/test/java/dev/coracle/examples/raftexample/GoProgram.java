@@ -1,5 +1,7 @@
 package dev.coracle.examples.raftexample;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -7,8 +9,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Assumptions;
 
 /**
- * Go's {@code raftexample}, built from Debian's packages {@code golang-1.19-go} and {@code golang-etcd-server-dev} (etcd
- * 3.4.23). Nothing is installed: where they are not there, a test is skipped, and says so where nobody can miss it.
+ * Go's {@code raftexample}. The property {@code coracle.raftexample} names a binary. Without it, the program is built
+ * from Debian's packages of etcd 3.4.23, and a test is skipped if those are missing.
  */
 final class GoProgram {
     private static final Path GO = Path.of("/usr/lib/go-1.19/bin/go");
@@ -21,13 +23,18 @@ final class GoProgram {
 
     /** The program, built at the first call. Its cache is in GOCACHE, or else in {@code target}. */
     static synchronized Path binary() throws IOException, InterruptedException {
+        String named = System.getProperty("coracle.raftexample");
+        if (named != null) {
+            assertThat(Path.of(named)).as("coracle.raftexample").isExecutable();
+            return Path.of(named).toAbsolutePath();
+        }
         if (built != null) {
             return built;
         }
         if (!Files.isExecutable(GO) || !Files.isDirectory(SOURCES.resolve("src").resolve(PACKAGE))) {
             String skipped = "SKIPPED, NOT TESTED: mixed clusters with Go's raftexample. They need " + GO + " and "
                     + SOURCES.resolve("src").resolve(PACKAGE)
-                    + " (apt-get install golang-1.19-go golang-etcd-server-dev)";
+                    + " (apt-get install golang-1.19-go golang-etcd-server-dev), or run .ci/run go";
             System.err.println(skipped);
             Assumptions.abort(skipped);
         }

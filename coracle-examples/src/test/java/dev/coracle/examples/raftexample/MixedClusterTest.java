@@ -25,7 +25,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  * directories. For the same reason it dies of its next snapshot, 10,000 entries later; no test writes so many to one.
  */
 @Tag("long")
-@Tag("quarter-2")
 @Execution(ExecutionMode.CONCURRENT)
 class MixedClusterTest {
     /** Both programs take a snapshot after 10,000 entries, and keep 10,000 before it. So it takes two to drop what a follower misses. */

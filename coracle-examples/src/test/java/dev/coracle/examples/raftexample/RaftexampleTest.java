@@ -121,7 +121,7 @@ class RaftexampleTest {
         }
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("dev.coracle.server.testing.Released#versions")
     void theClustersOfReleasedVersionsGoOn(Path version) throws Exception {
         Map<String, String> contents = Released.unpack(version, "raftexample", directory);

@@ -1,40 +1,61 @@
 package dev.coracle.server.testing;
 
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.coracle.testsupport.Jvm;
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The released versions in {@code shared/released}: a folder each, with directories that its members wrote. */
+/**
+ * The releases in {@code shared/released}: a folder each, with its jars and the data that its members wrote. A method
+ * that selects releases skips the calling test if it finds none.
+ */
 public final class Released {
     /** The releases in their order. One that is not listed counts as newer than these. */
-    private static final List<String> ORDER =
-            List.of("7b47f5f", "50d68251", "86047c16", "a5da3a54", "4d560711", "9e2ff4b3", "ead0210e");
+    private static final List<String> ORDER = readOrder();
 
     /** Whether {@link #oldestAndNewest} leaves out the oldest release. CI sets the property for three commits in four. */
     private static final boolean SKIPS_OLDEST = Boolean.getBoolean("coracle.skip.oldest.release");
 
     private Released() {}
 
-    /** The folders of all versions, the oldest first; none, with a line that says so, where the folder shared is missing. */
-    public static List<Path> versions() throws IOException {
-        Path released = Path.of(System.getProperty("coracle.shared", "."), "released");
-        if (!Files.isDirectory(released)) {
-            System.out.println("skipped: released versions are not in " + released + " (property coracle.shared)");
-            return List.of();
+    private static List<String> readOrder() {
+        try (Stream<String> lines = Files.lines(Path.of("../.ci/releases"))) {
+            return lines.filter(line -> !line.startsWith("#")).toList();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
+    }
+
+    /** Returns the folders of all releases, oldest first. */
+    public static List<Path> versions() throws IOException {
+        return matching(version -> true);
+    }
+
+    /** Returns the folders of the releases that meet a condition, oldest first. */
+    public static List<Path> matching(Predicate<Path> condition) throws IOException {
+        Path released = Path.of(System.getProperty("coracle.shared", "."), "released");
+        String missing = "the releases for this test are not in " + released + " (property coracle.shared)";
+        assumeTrue(Files.isDirectory(released), missing);
         try (Stream<Path> entries = Files.list(released)) {
-            return entries.filter(Files::isDirectory)
+            List<Path> found = entries.filter(Files::isDirectory)
+                    .filter(condition)
                     .sorted(Comparator.comparingInt(Released::rank).thenComparing(Comparator.naturalOrder()))
                     .toList();
+            assumeFalse(found.isEmpty(), missing);
+            return found;
         }
     }
 
@@ -43,10 +64,10 @@ public final class Released {
         return rank < 0 ? ORDER.size() : rank;
     }
 
-    /** The newest version, if there is any. Older ones run beside this one only where they differ; the data of all are opened. */
+    /** The newest version. Older ones run beside this one only where they differ; the data of all are opened. */
     public static List<Path> newest() throws IOException {
         List<Path> versions = versions();
-        return versions.subList(Math.max(0, versions.size() - 1), versions.size());
+        return List.of(versions.get(versions.size() - 1));
     }
 
     /** Returns the releases with effects and placement, which are one for each level from 7 on. */
@@ -56,7 +77,7 @@ public final class Released {
 
     /** Returns a release and all later ones. */
     public static List<Path> since(String commit) throws IOException {
-        return versions().stream().filter(version -> isAtLeast(version, commit)).toList();
+        return matching(version -> isAtLeast(version, commit));
     }
 
     /** Returns whether a release is the given one or a later one. */
@@ -110,7 +131,7 @@ public final class Released {
 
     /** The versions that left a file. */
     public static List<Path> versionsWith(String file) throws IOException {
-        return versions().stream().filter(version -> has(version, file)).toList();
+        return matching(version -> has(version, file));
     }
 
     /** What the cluster {@code name} of a version must contain. */

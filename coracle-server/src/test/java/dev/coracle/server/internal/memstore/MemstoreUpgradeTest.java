@@ -134,7 +134,7 @@ class MemstoreUpgradeTest {
         old.destroyForcibly().waitFor();
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("dev.coracle.server.testing.Released#oldestAndNewest()")
     void noMemberStops(Path version) throws Exception {
         boolean deletes = !version.endsWith(WITHOUT_DELETIONS);
@@ -174,7 +174,7 @@ class MemstoreUpgradeTest {
         }
     }
 
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("dev.coracle.server.testing.Released#oldestAndNewest()")
     void aRequiredVersionKeepsReleasedMembersOut(Path version) throws Exception {
         addresses = Ports.addresses(3);

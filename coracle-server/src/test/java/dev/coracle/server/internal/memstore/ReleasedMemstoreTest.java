@@ -44,13 +44,11 @@ class ReleasedMemstoreTest {
     private final List<Process> processes = new ArrayList<>();
 
     static List<Path> versionsWithLevels() throws IOException {
-        return Released.versions().stream().filter(Released::hasLevels).toList();
+        return Released.matching(Released::hasLevels);
     }
 
     static List<Path> versionsBeforeLevels() throws IOException {
-        return Released.versions().stream()
-                .filter(version -> !Released.hasLevels(version))
-                .toList();
+        return Released.matching(version -> !Released.hasLevels(version));
     }
 
     static List<Path> versionsWithBackup() throws IOException {
@@ -67,7 +65,7 @@ class ReleasedMemstoreTest {
     }
 
     @Tag("long")
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("versionsBeforeLevels")
     void aClusterOfTheFirstReleasesGoesOn(Path version, @TempDir Path folder) throws Exception {
         aClusterGoesOn(version, folder);
@@ -75,7 +73,7 @@ class ReleasedMemstoreTest {
 
     /** The first and the third are the program with the settings of then, the second is a program of a user's own. */
     @Tag("slow")
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("versionsWithLevels")
     void aClusterGoesOn(Path version, @TempDir Path folder) throws Exception {
         Map<String, String> contents = Released.unpack(version, "native", folder);
@@ -116,7 +114,7 @@ class ReleasedMemstoreTest {
     }
 
     @Tag("slow")
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("versionsWithBackup")
     void aBackupIsRestored(Path version, @TempDir Path folder) throws Exception {
         Map<String, String> contents = Released.contents(version, "native");
@@ -143,7 +141,7 @@ class ReleasedMemstoreTest {
     }
 
     @Tag("slow")
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("versionsOnDisk")
     void aClusterOnDiskGoesOn(Path version, @TempDir Path folder) throws Exception {
         Map<String, String> contents = Released.unpack(version, "disk", folder);
@@ -166,7 +164,7 @@ class ReleasedMemstoreTest {
     }
 
     @Tag("slow")
-    @ParameterizedTest(allowZeroInvocations = true)
+    @ParameterizedTest
     @MethodSource("versionsOnDisk")
     void aBackupOfAStateOnDiskIsRestored(Path version, @TempDir Path folder) throws Exception {
         Map<String, String> contents = Released.unpack(version, "disk", folder);
