@@ -5,12 +5,12 @@ import dev.coracle.internal.base.AddressValidator;
 import dev.coracle.internal.client.BackupReceiver;
 import dev.coracle.internal.client.ClientRequestRouteProvider;
 import dev.coracle.internal.client.MemberAdminClient;
+import dev.coracle.internal.client.VersionRequirementClient;
 import dev.coracle.internal.effects.leader.OutboxAdminClient;
 import dev.coracle.internal.membership.RemoveMemberTask;
 import dev.coracle.internal.membership.TransferLeadershipTask;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.rpc.ClusterIdentity;
-import dev.coracle.internal.version.RaiseMinimumVersionTask;
 import io.grpc.ChannelCredentials;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -283,7 +283,7 @@ public final class ClusterClient implements AutoCloseable {
      * @see EntryInfo#requiredApplicationVersion
      */
     public CompletableFuture<@Nullable Void> require(int level, int applicationVersion) {
-        return requests.sendVoid(RaiseMinimumVersionTask.ofOperator(level, applicationVersion));
+        return new VersionRequirementClient(requests, calls).require(level, applicationVersion);
     }
 
     /**

@@ -17,12 +17,12 @@ import dev.coracle.internal.client.HostedGroupAdminClient;
 import dev.coracle.internal.client.MemberAdminClient;
 import dev.coracle.internal.client.OnlineRestoreClient;
 import dev.coracle.internal.client.PlacementClient;
+import dev.coracle.internal.client.VersionRequirementClient;
 import dev.coracle.internal.hosts.root.RootGroupMembershipPolicy;
 import dev.coracle.internal.membership.RemoveLostHostTask;
 import dev.coracle.internal.membership.RemoveMemberTask;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.rpc.ClusterIdentity;
-import dev.coracle.internal.version.RaiseMinimumVersionTask;
 import io.grpc.ChannelCredentials;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -539,7 +539,7 @@ public final class HostClient implements AutoCloseable {
      * @see EntryInfo#requiredApplicationVersion
      */
     public CompletableFuture<@Nullable Void> require(int level, int applicationVersion) {
-        return rootRequests.sendVoid(RaiseMinimumVersionTask.ofOperator(level, applicationVersion));
+        return new VersionRequirementClient(rootRequests, calls).require(level, applicationVersion);
     }
 
     /**

@@ -184,7 +184,7 @@ public final class MemberAdminClient {
                 : error;
     }
 
-    private CompletableFuture<List<MemberReport>> reports(MembersReply found) {
+    CompletableFuture<List<MemberReport>> reports(MembersReply found) {
         // Use a shorter timeout, so that an unresponsive member is reported as such before the whole request times out.
         Duration statusTimeout = Collections.min(List.of(MemberStatusRpc.TIMEOUT, timeout.dividedBy(2)));
         List<CompletableFuture<MemberReport>> reports = found.list().members().stream()
@@ -433,6 +433,11 @@ public final class MemberAdminClient {
 
     Duration timeout() {
         return timeout;
+    }
+
+    /** Returns whether the cluster that has last responded consists of hosts. */
+    boolean isClusterOfHosts() {
+        return cluster.members().kind().equals(ApplicationKindCompatibility.HOST);
     }
 
     /** Requests the member list from an address. The future fails unless a member of this client's cluster responds. */
