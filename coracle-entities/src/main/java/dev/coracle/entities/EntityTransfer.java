@@ -16,7 +16,8 @@ import java.util.function.LongConsumer;
  * Exports entities as JSON Lines, imports such files, and pauses all writes for a consistent export. The application's
  * classes are not needed. If the hosts use {@code certificateRoles}, the client needs an administrator's certificate.
  *
- * <p>All methods block, use constant memory, and can be called again after a failure. They throw an {@link IOException}
+ * <p>All methods block, and can be called again after a failure. Exports and imports use constant memory.
+ * The methods throw an {@link IOException}
  * with the reason for a failure, or the exceptions of {@link HostClient#shards} if a type cannot be looked up. Streams
  * are not closed. This class is thread-safe.
  */
@@ -26,8 +27,19 @@ public final class EntityTransfer {
      *
      * @param items the number of states, table rows, timers, tasks, idempotency keys and messages in the file
      * @param isFrozen whether the entity type is frozen, which means that its writes are paused
+     * @param warnings the fields that an import sets to null, perhaps unintentionally, each with its first line
      */
-    public record Summary(long items, boolean isFrozen) {}
+    public record Summary(long items, boolean isFrozen, List<String> warnings) {
+        /** Creates a summary with an unmodifiable copy of the warnings. */
+        public Summary {
+            warnings = List.copyOf(warnings);
+        }
+
+        /** Creates a summary without warnings. */
+        public Summary(long items, boolean isFrozen) {
+            this(items, isFrozen, List.of());
+        }
+    }
 
     private final HostClient client;
     private final EntityWritePauseClient freezer;
@@ -85,6 +97,20 @@ public final class EntityTransfer {
     public Summary importFrom(String type, InputStream in, boolean allowUnfrozen, LongConsumer progress)
             throws IOException {
         return new EntityImporter(ExportImportRequestSender.of(client, type), in, newId()).run(allowUnfrozen, progress);
+    }
+
+    /**
+     * Checks a whole file as {@link #importFrom} would, but stores nothing. The entity type keeps serving requests. To
+     * find duplicates, this method needs up to 32 bytes of heap for each item.
+     *
+     * @param allowUnfrozen whether to accept a file that was exported without a freeze
+     * @param progress receives the number of items read so far, and must return quickly
+     * @throws IOException if an import would fail, for example because of an invalid line or a type that is not empty
+     */
+    public Summary checkImport(String type, InputStream in, boolean allowUnfrozen, LongConsumer progress)
+            throws IOException {
+        return new EntityImporter(ExportImportRequestSender.of(client, type), in, newId())
+                .dryRun(allowUnfrozen, progress);
     }
 
     /** Returns a random ID. It is negative, so that it is never 0 and always has the same encoded length. */

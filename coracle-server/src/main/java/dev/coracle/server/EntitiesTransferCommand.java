@@ -163,10 +163,20 @@ abstract class EntitiesTransferCommand implements Callable<Integer> {
         @Option(names = "--allow-unfrozen", description = "Accepts a file that was exported without a freeze.")
         private boolean allowUnfrozen;
 
+        @Option(names = "--dry-run", description = "Checks the whole file, and stores nothing.")
+        private boolean dryRun;
+
         @Override
         String run(EntityTransfer transfer) throws IOException {
             try (InputStream in = file.equals(STANDARD_STREAM) ? System.in : Files.newInputStream(file)) {
-                EntityTransfer.Summary summary = transfer.importFrom(type, in, allowUnfrozen, progress("read"));
+                EntityTransfer.Summary summary = dryRun
+                        ? transfer.checkImport(type, in, allowUnfrozen, progress("read"))
+                        : transfer.importFrom(type, in, allowUnfrozen, progress("read"));
+                summary.warnings().forEach(warning -> print("warning: " + warning));
+                if (dryRun) {
+                    return "The file's " + summary.items() + " items can be imported into " + type
+                            + ". Nothing was stored.";
+                }
                 return "The import of " + summary.items() + " items into " + type + " is complete."
                         + (summary.isFrozen() ? " Once all types are imported, run `coracle entities unfreeze`." : "");
             }

@@ -131,7 +131,10 @@ class EntitiesCommandTest {
 
     private static String run(int status, String arguments) {
         StringWriter text = new StringWriter();
-        int actual = new CommandLine(arguments.startsWith("effects") ? new ClusterCommand() : new EntitiesCommand())
+        int actual = new CommandLine(
+                        arguments.matches("(effects|backup|restore-groups).*")
+                                ? new ClusterCommand()
+                                : new EntitiesCommand())
                 .setOut(new PrintWriter(text))
                 .setErr(new PrintWriter(text))
                 .execute((arguments + " --at " + host.raftAddress()).split(" ", -1));
@@ -161,6 +164,14 @@ class EntitiesCommandTest {
         lines.append("{'kind':'timer','key':'a','name':'t','time':'2999-01-01 01:00:00+01','command':{'Finish':{}}}");
         Path input = Files.writeString(folder.resolve("in"), lines.toString().replace('\'', '"'));
         assertThat(run(1, "import priced " + input + "x")).contains("no such file");
+
+        Path backup = folder.resolve("backup");
+        run(0, "backup " + backup);
+        run(0, "import priced " + Files.writeString(folder.resolve("wrong"), "{\"key\":\"wrong\",\"state\":{}}"));
+        run(0, "restore-groups " + backup + " --group priced --replace --publish --yes");
+
+        assertThat(run(0, "import priced --dry-run " + input)).contains("105 items", "Nothing was stored");
+        assertThat(json("list priced").get("keys")).isEmpty();
         assertThat(run(0, "import priced " + input)).contains("105 items");
 
         assertThat(run(0, "list priced --limit 2").lines()).startsWith("a", "b").hasSize(3);

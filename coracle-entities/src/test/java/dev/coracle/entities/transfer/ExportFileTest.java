@@ -185,6 +185,8 @@ class ExportFileTest {
         assertThat(file.lines().filter(line -> line.startsWith("{\"kind\":\"row\"")))
                 .hasSize(puts.values().stream().mapToInt(put -> 1 + put.notes).sum());
         try (TransferCluster second = start(2, SAMPLES)) {
+            assertThat(second.check("samples", file).items())
+                    .isEqualTo(file.lines().count() - 2);
             assertThat(second.load("samples", file)).isEqualTo(file.lines().count() - 2);
             assertThat(second.export("samples")).isEqualTo(file);
             puts.forEach((key, put) -> {
@@ -319,11 +321,11 @@ class ExportFileTest {
                 key,cents                                       | is not valid JSON
                 """;
         try (TransferCluster cluster = start(1, WALLETS)) {
-            cases.lines()
-                    .map(line -> line.split(" +\\| "))
-                    .forEach(bad -> assertThatThrownBy(() ->
-                                    cluster.load("wallets", (good + bad[0].replace('\'', '"')).getBytes(ISO_8859_1)))
-                            .hasMessageStartingWith("line 3: " + bad[1]));
+            cases.lines().map(line -> line.split(" +\\| ")).forEach(bad -> {
+                byte[] file = (good + bad[0].replace('\'', '"')).getBytes(ISO_8859_1);
+                assertThatThrownBy(() -> cluster.check("wallets", file)).hasMessageStartingWith("line 3: " + bad[1]);
+                assertThatThrownBy(() -> cluster.load("wallets", file)).hasMessageStartingWith("line 3: " + bad[1]);
+            });
             String export = Files.readString(Path.of("src/test/resources/export-1.jsonl"));
             assertThatThrownBy(() -> cluster.load("wallets", export.substring(0, export.lastIndexOf('{'))))
                     .hasMessageContaining("truncated");

@@ -79,6 +79,14 @@ final class TransferCluster implements AutoCloseable {
                 .items();
     }
 
+    EntityTransfer.Summary check(String type, String file) throws IOException {
+        return check(type, file.getBytes(UTF_8));
+    }
+
+    EntityTransfer.Summary check(String type, byte[] file) throws IOException {
+        return transfer.checkImport(type, new ByteArrayInputStream(file), true, items -> {});
+    }
+
     @Override
     public void close() {
         hosts.close();

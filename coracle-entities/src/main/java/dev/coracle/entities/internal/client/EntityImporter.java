@@ -10,6 +10,7 @@ import dev.coracle.entities.internal.format.ShardFence;
 import dev.coracle.entities.internal.format.ShardFence.Import;
 import dev.coracle.entities.internal.format.ShardFence.Phase;
 import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardRowPage;
 import dev.coracle.entities.internal.json.ExportLineJsonMapper;
 import dev.coracle.entities.internal.json.JsonObjectReader;
 import java.io.IOException;
@@ -18,6 +19,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HexFormat;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -48,6 +50,10 @@ public final class EntityImporter {
     private final JsonObjectReader in;
     private final List<Status> before;
     private final ExportLineJsonMapper json;
+    private final List<String> warnings = new ArrayList<>();
+
+    /** An earlier import that shard 0 has completed. */
+    private final @Nullable Import committed;
 
     /** Prepares an import. {@code runId} must be a random number. */
     public EntityImporter(ExportImportRequestSender shards, InputStream file, long runId) throws IOException {
@@ -56,32 +62,19 @@ public final class EntityImporter {
         in = new JsonObjectReader(file);
         before = shards.statuses();
         json = new ExportLineJsonMapper(before.get(0).schemas());
+        Import earlier = before.get(0).fence().lastImport();
+        committed = earlier != null && earlier.phase() == Phase.COMPLETE ? earlier : null;
     }
 
     public EntityTransfer.Summary run(boolean allowsUnfrozen, LongConsumer progress) throws IOException {
-        ExportLine first = nextLine();
-        if (first == null && before.stream().noneMatch(status -> status.fence().isImporting())) {
-            throw new IOException("the file is empty, so its export may have failed. Nothing was imported");
-        }
+        ExportLine first = firstLine(allowsUnfrozen);
         ExportLine.Header header = first instanceof ExportLine.Header found ? found : null;
-        if (header != null) {
-            check(header, allowsUnfrozen);
-        }
-        Import earlier = before.get(0).fence().lastImport();
-        boolean isCommitted = earlier != null && earlier.phase() == Phase.COMPLETE;
-        if (before.stream()
-                .anyMatch(status -> status.fence().isImporting()
-                        ? isCommitted
-                                && status.fence()
-                                        .isIn(Objects.requireNonNull(earlier).runId(), Phase.LOADED)
-                        : !status.isEmpty())) {
-            if (earlier != null && isCommitted && earlier.checksum() == in.checksum()) {
-                return open(earlier.runId());
+        if (hasData()) {
+            if (committed != null && committed.checksum() == in.checksum()) {
+                return open(committed.runId());
             }
             reopenUnloadedShards();
-            throw new IOException(shards.type() + " is not empty, and an import never merges with existing data."
-                    + " Import into a new cluster"
-                    + (isCommitted ? ", or give the file of the earlier import to finish that import" : ""));
+            throw new IOException(notEmptyProblem());
         }
         try {
             shards.changeFences(before, fence -> fence.withImport(new Import(runId, Phase.LOADING, 0, 0, 0)));
@@ -90,7 +83,8 @@ public final class EntityImporter {
             throw e;
         }
         try {
-            load(header, header == null ? first : nextLine(), progress);
+            prepareShards(header, progress);
+            sendItems(first, false, progress);
             markLoaded(header == null ? null : header.frozen());
             return open(runId);
         } catch (IOException e) {
@@ -99,6 +93,40 @@ public final class EntityImporter {
                             + " serves no requests until you run the import again",
                     e);
         }
+    }
+
+    /** Makes the checks of {@link #run} on the whole file, and changes nothing. */
+    public EntityTransfer.Summary dryRun(boolean allowsUnfrozen, LongConsumer progress) throws IOException {
+        long items = sendItems(firstLine(allowsUnfrozen), true, progress);
+        if (hasData() && (committed == null || committed.checksum() != in.checksum())) {
+            throw new IOException("the file is valid, but " + notEmptyProblem());
+        }
+        return new EntityTransfer.Summary(items, before.get(0).fence().freeze() != null, warnings);
+    }
+
+    private @Nullable ExportLine firstLine(boolean allowsUnfrozen) throws IOException {
+        ExportLine first = nextLine();
+        if (first == null && before.stream().noneMatch(status -> status.fence().isImporting())) {
+            throw new IOException("the file is empty, so its export may have failed. Nothing was imported");
+        }
+        if (first instanceof ExportLine.Header header) {
+            check(header, allowsUnfrozen);
+        }
+        return first;
+    }
+
+    /** Returns whether a shard has data other than that of an uncommitted import. */
+    private boolean hasData() {
+        return before.stream()
+                .anyMatch(status -> status.fence().isImporting()
+                        ? committed != null && status.fence().isIn(committed.runId(), Phase.LOADED)
+                        : !status.isEmpty());
+    }
+
+    private String notEmptyProblem() {
+        return shards.type() + " is not empty, and an import never merges with existing data."
+                + " Restore a backup of its empty shards, or import into a new cluster"
+                + (committed == null ? "" : ". To finish the earlier import, pass its file again");
     }
 
     private void check(ExportLine.Header header, boolean allowsUnfrozen) throws IOException {
@@ -128,8 +156,7 @@ public final class EntityImporter {
         }
     }
 
-    private void load(ExportLine.@Nullable Header header, @Nullable ExportLine first, LongConsumer progress)
-            throws IOException {
+    private void prepareShards(ExportLine.@Nullable Header header, LongConsumer progress) throws IOException {
         for (int shard = 0; shard < before.size(); shard++) {
             for (byte[] cursor = RowKeys.all(RowKeys.OWNED); cursor.length > 0; progress.accept(0)) {
                 cursor = shards.step(shard, new ExportImportRequest.ClearImport(runId, cursor))
@@ -141,17 +168,23 @@ public final class EntityImporter {
                         .await();
             }
         }
-        List<ShardQueue> queues =
-                IntStream.range(0, before.size()).mapToObj(ShardQueue::new).toList();
+    }
+
+    /** Sends the rest of the file to the shards, and returns the number of its items. */
+    private long sendItems(@Nullable ExportLine first, boolean isDryRun, LongConsumer progress) throws IOException {
+        boolean hasHeader = first instanceof ExportLine.Header;
+        List<ShardQueue> queues = IntStream.range(0, before.size())
+                .mapToObj(shard -> new ShardQueue(shard, isDryRun))
+                .toList();
         long items = 0;
-        ExportLine line = first;
+        ExportLine line = hasHeader ? nextLine() : first;
         for (; line instanceof ExportLine.Item item; line = nextLine()) {
             queues.get(shards.router().shardOf(item.key())).add(item);
             progress.accept(++items);
         }
         if (line instanceof ExportLine.Header || (line != null && nextLine() != null)) {
             throw atLine("kind: a header must be the first line, and an end the last; import one file at a time");
-        } else if (line == null && header != null) {
+        } else if (line == null && hasHeader) {
             throw atLine("the file has no line of the kind \"end\", so it is truncated, or its export has failed");
         } else if (line instanceof ExportLine.End end && end.items() != null && end.items() != items) {
             throw atLine("items: is " + end.items() + ", but the file has " + items
@@ -160,6 +193,7 @@ public final class EntityImporter {
         for (ShardQueue queue : queues) {
             queue.sendWhileAbove(0);
         }
+        return items;
     }
 
     private void markLoaded(ExportLine.@Nullable Frozen frozen) throws IOException {
@@ -183,7 +217,8 @@ public final class EntityImporter {
                 statuses.stream()
                         .mapToLong(status -> importOf(status.fence()).items())
                         .sum(),
-                statuses.get(0).fence().freeze() != null);
+                statuses.get(0).fence().freeze() != null,
+                warnings);
     }
 
     private List<Status> statusesOf(long run) throws IOException {
@@ -203,7 +238,11 @@ public final class EntityImporter {
     private @Nullable ExportLine nextLine() throws IOException {
         Map<String, @Nullable Object> object = in.next();
         try {
-            return object == null ? null : json.read(object);
+            ExportLine line = object == null ? null : json.read(object);
+            json.warnings().stream()
+                    .skip(warnings.size())
+                    .forEach(text -> warnings.add("line " + in.line() + ": " + text));
+            return line;
         } catch (IllegalArgumentException e) {
             throw atLine(String.valueOf(e.getMessage()));
         }
@@ -213,7 +252,7 @@ public final class EntityImporter {
         return new IOException("line " + in.line() + ": " + problem);
     }
 
-    private record NumberedItem(long line, byte[] bytes) {}
+    private record NumberedItem(long line, ExportLine.Item item, byte[] bytes) {}
 
     /** The items of the import file that one shard has not yet confirmed as stored. */
     private final class ShardQueue {
@@ -223,8 +262,12 @@ public final class EntityImporter {
         private long confirmed;
         private @Nullable RetriedRequest<ExportImportRequest.Step> inFlight;
 
-        ShardQueue(int shard) {
+        /** Null unless this is a dry run. */
+        private final @Nullable CheckedRowSet checkedRows;
+
+        ShardQueue(int shard, boolean isDryRun) {
             this.shard = shard;
+            checkedRows = isDryRun ? new CheckedRowSet() : null;
         }
 
         void add(ExportLine.Item item) throws IOException {
@@ -233,7 +276,7 @@ public final class EntityImporter {
                 throw atLine("its value has " + bytes.length + " bytes, must not exceed " + Batch.MAX_COMMAND_BYTES
                         + "; move a part of the value into a table");
             }
-            unconfirmed.add(new NumberedItem(in.line(), bytes));
+            unconfirmed.add(new NumberedItem(in.line(), item, bytes));
             unconfirmedBytes += bytes.length;
             if (inFlight == null && unconfirmedBytes >= REQUEST_BYTES) {
                 send();
@@ -248,11 +291,25 @@ public final class EntityImporter {
             while (unconfirmedBytes > bytes) {
                 ExportImportRequest.Step step = (inFlight == null ? send() : inFlight).await();
                 inFlight = null;
+                if (checkedRows != null) {
+                    addRows(step, checkedRows);
+                }
                 for (; confirmed < step.stored(); confirmed++) {
                     unconfirmedBytes -= unconfirmed.removeFirst().bytes.length;
                 }
                 if (!step.failure().isEmpty()) {
                     throw new IOException("line " + unconfirmed.getFirst().line + ": " + step.failure());
+                }
+            }
+        }
+
+        private void addRows(ExportImportRequest.Step step, CheckedRowSet rows) throws IOException {
+            Iterator<NumberedItem> sent = unconfirmed.iterator();
+            for (ShardRowPage.Item checked : step.items()) {
+                NumberedItem next = sent.next();
+                String problem = checked.row().length == 0 ? "" : rows.add(checked.row(), next.item);
+                if (!problem.isEmpty()) {
+                    throw new IOException("line " + next.line + ": " + problem);
                 }
             }
         }
@@ -264,8 +321,12 @@ public final class EntityImporter {
                 items.add(next.next().bytes);
                 bytes += items.get(items.size() - 1).length;
             }
+            long version = before.get(0).version();
             inFlight = shards.step(
-                    shard, new ExportImportRequest.ImportItems(before.get(0).version(), runId, confirmed, items));
+                    shard,
+                    checkedRows == null
+                            ? new ExportImportRequest.ImportItems(version, runId, confirmed, items)
+                            : new ExportImportRequest.CheckItems(version, confirmed, items));
             return inFlight;
         }
     }

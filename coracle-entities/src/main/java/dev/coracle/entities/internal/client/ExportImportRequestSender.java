@@ -15,10 +15,12 @@ import java.util.function.UnaryOperator;
 
 /** Sends {@link ExportImportRequest}s to the shards of one entity type. */
 public record ExportImportRequestSender(String type, EntityShardRouter router) {
-    /** Looks up the shards of a type, and throws the same exceptions as {@link HostClient#shards}. */
+    /** Looks up the shards of a type with retries, and throws the same exceptions as {@link HostClient#shards}. */
     public static ExportImportRequestSender of(HostClient client, String type) {
         return new ExportImportRequestSender(
-                type, EntityShardRouter.to(client.shards(type, ShardGroupTypeFactory.ofClient(type))));
+                type,
+                EntityShardRouter.to(
+                        RetriedRequest.call(() -> client.shards(type, ShardGroupTypeFactory.ofClient(type)))));
     }
 
     String nameOf(int shard) {

@@ -38,13 +38,30 @@ final class RetriedRequest<T> {
         return responses;
     }
 
+    /** Retries a blocking request like the asynchronous ones, but throws its last exception unchanged. */
+    static <T> T call(Supplier<T> request) {
+        for (int attempts = 1; ; attempts++) {
+            try {
+                return request.get();
+            } catch (RaftException e) {
+                if (isFinal(e, attempts)) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private static boolean isFinal(RaftException failure, int attempts) {
+        return attempts == MAX_ATTEMPTS || failure.certainty() == RaftException.Certainty.NOT_DONE;
+    }
+
     T await() throws IOException {
         for (int attempts = 1; ; attempts++) {
             try {
                 return attempt.join();
             } catch (CompletionException e) {
                 RaftException failure = RaftException.of(e);
-                if (attempts == MAX_ATTEMPTS || failure.certainty() == RaftException.Certainty.NOT_DONE) {
+                if (isFinal(failure, attempts)) {
                     String text = String.valueOf(failure.getMessage());
                     throw new IOException(
                             subject + ": "

@@ -49,6 +49,13 @@ public sealed interface ExportImportRequest extends ShardRequest {
     record ImportItems(long version, long runId, long first, List<byte[]> items) implements ExportImportRequest {}
 
     /**
+     * A request to validate lines as {@link ImportItems} does, but each on its own and without storing it. The response
+     * is a {@link Step} with one item for each valid line. That item has the key of the row that no other line may
+     * have, or an empty key.
+     */
+    record CheckItems(long version, long first, List<byte[]> items) implements ExportImportRequest {}
+
+    /**
      * The information about a shard that is needed to freeze, export or import it.
      *
      * @param version a hash that identifies the application's schemas on the leader

@@ -42,6 +42,25 @@ public sealed interface ExportLine {
     /** A line that belongs to one entity. */
     sealed interface Item extends ExportLine {
         String key();
+
+        /** Returns the error message for an item that precedes its entity's state. */
+        default String missingStateProblem() {
+            return "key: " + EntityStringValidator.quoted(key())
+                    + " has no state in an earlier line; put an entity's state before its rows and timers";
+        }
+
+        /** Returns the error message for an item that would overwrite an earlier one. */
+        default String duplicateProblem() {
+            String field = "name";
+            if (this instanceof State) {
+                field = "key";
+            } else if (this instanceof Row) {
+                field = "rowKey";
+            } else if (this instanceof IdempotencyKey) {
+                field = "idempotencyKey";
+            }
+            return field + ": is a duplicate of an earlier line; remove one of the lines";
+        }
     }
 
     record State(String key, byte[] state) implements Item {

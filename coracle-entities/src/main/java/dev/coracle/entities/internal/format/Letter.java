@@ -29,7 +29,8 @@ public record Letter(
         implements ShardRequest {
     /**
      * The maximum encoded size of a message between entities. It is below the general limit for messages, because a
-     * refused message is sent back with extra names and the reason for the refusal.
+     * refused message is sent back with extra names and the reason for the refusal. An import applies this limit to
+     * compensating commands.
      */
     public static final int MAX_BYTES = Effects.MAX_MESSAGE_BYTES - 2048;
 

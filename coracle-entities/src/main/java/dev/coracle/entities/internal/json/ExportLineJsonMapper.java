@@ -21,9 +21,11 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -43,12 +45,13 @@ public final class ExportLineJsonMapper {
             .disable(StreamWriteFeature.AUTO_CLOSE_TARGET)
             .build()
             .setRootValueSeparator("");
-    private static final ValueJsonConverter LENIENT = new ValueJsonConverter(false);
+    private static final ValueJsonConverter LENIENT = new ValueJsonConverter(false, warning -> {});
 
     private final Map<String, ValueSchema> ofLeader = new TreeMap<>();
     private final Map<String, ValueSchema> ofFile = new TreeMap<>();
     private final Map<Long, ValueSchema> byId = new HashMap<>();
-    private ValueJsonConverter values = new ValueJsonConverter(true);
+    private final Set<String> warnings = new LinkedHashSet<>();
+    private ValueJsonConverter values = new ValueJsonConverter(true, warnings::add);
 
     /** Creates a mapper between entities' binary values and the JSON lines of an export file.
      *
@@ -59,6 +62,11 @@ public final class ExportLineJsonMapper {
         schemas.forEach((role, bytes) -> ofLeader.put(role, schemaOf(bytes)));
         ofLeader.values().forEach(schema -> byId.put(schema.id, schema));
         ofFile.putAll(ofLeader);
+    }
+
+    /** Returns the distinct warnings about the lines read so far, oldest first. An export has none. */
+    public Set<String> warnings() {
+        return warnings;
     }
 
     /** Returns a generator that writes UTF-8, and does not close the stream. */

@@ -6,10 +6,12 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,8 +24,17 @@ import org.jspecify.annotations.Nullable;
  * span lines, and may be enclosed in an array. The parser detects byte order marks and UTF-16.
  */
 public final class JsonObjectReader {
-    /** The maximum number of characters in one object, not counting white space. */
-    static final int MAX_CHARS = 64 << 20;
+    /**
+     * The maximum number of characters in one object's strings, numbers and distinct field names. Together with the
+     * other limits, this bounds the reader's memory.
+     */
+    private static final int MAX_CHARS = 16 << 20;
+
+    /** The maximum length of one string, number or field name. A value of 1 MiB has fewer digits than this. */
+    private static final int MAX_TOKEN_CHARS = 4 << 20;
+
+    /** The additional characters that each distinct field name counts as, for its entries in hash tables. */
+    private static final int NAME_OVERHEAD_CHARS = 32;
 
     /** The maximum number of values in one JSON object. One command could not store this many values anyway. */
     private static final int MAX_VALUES = 1_200_000;
@@ -32,9 +43,9 @@ public final class JsonObjectReader {
             .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
             .disable(StreamReadFeature.AUTO_CLOSE_SOURCE)
             .streamReadConstraints(StreamReadConstraints.builder()
-                    .maxNumberLength(MAX_CHARS)
-                    .maxStringLength(MAX_CHARS)
-                    .maxNameLength(MAX_CHARS)
+                    .maxNumberLength(MAX_TOKEN_CHARS)
+                    .maxStringLength(MAX_TOKEN_CHARS)
+                    .maxNameLength(MAX_TOKEN_CHARS)
                     .build())
             // Do not intern JSON field names. They may be the keys of the application's maps, so their number is
             // unbounded.
@@ -51,6 +62,10 @@ public final class JsonObjectReader {
 
     private final CheckedInputStream in;
     private final JsonParser parser;
+
+    /** The current object's field names, so that a repeated name is kept only once. */
+    private Map<String, String> names = new HashMap<>();
+
     private long line;
     private long chars;
     private int values;
@@ -90,7 +105,10 @@ public final class JsonObjectReader {
             isInObject = true;
             chars = 0;
             values = 0;
+            names = new HashMap<>();
             return readObject();
+        } catch (StreamConstraintsException e) {
+            throw tooLarge(isInObject ? line : parser.currentLocation().getLineNr(), e);
         } catch (JsonProcessingException e) {
             String field = parser.getParsingContext().pathAsPointer().toString().replace('/', '.');
             throw new IOException(
@@ -101,28 +119,34 @@ public final class JsonObjectReader {
         }
     }
 
+    private static IOException tooLarge(long line, @Nullable Exception cause) {
+        return new IOException(
+                "line " + line + ": is too large or too deeply nested. A value must not exceed 1 MiB when encoded, so"
+                        + " write one object per entity, and move large collections into tables",
+                cause);
+    }
+
     private Map<String, @Nullable Object> readObject() throws IOException {
-        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+        Map<String, @Nullable Object> fields = new LinkedHashMap<>(2);
         while (parser.nextToken() != JsonToken.END_OBJECT) {
-            chars += parser.getTextLength();
-            fields.put(parser.currentName(), read(parser.nextToken()));
+            String name = names.computeIfAbsent(parser.currentName(), first -> {
+                chars += first.length() + NAME_OVERHEAD_CHARS;
+                return first;
+            });
+            fields.put(name, read(parser.nextToken()));
         }
         return fields;
     }
 
     private @Nullable Object read(JsonToken token) throws IOException {
-        chars += parser.getTextLength() + 1;
-        if (chars > MAX_CHARS) {
-            throw new IOException("line " + line + ": must not have more than " + MAX_CHARS + " characters");
-        }
-        if (++values > MAX_VALUES) {
-            throw new IOException("line " + line + ": must not have more than " + MAX_VALUES
-                    + " values; write one object per entity");
+        chars += parser.getTextLength();
+        if (chars > MAX_CHARS || ++values > MAX_VALUES) {
+            throw tooLarge(line, null);
         }
         return switch (token) {
             case START_OBJECT -> readObject();
             case START_ARRAY -> {
-                List<@Nullable Object> elements = new ArrayList<>();
+                List<@Nullable Object> elements = new ArrayList<>(2);
                 while (parser.nextToken() != JsonToken.END_ARRAY) {
                     elements.add(read(parser.currentToken()));
                 }

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -17,8 +18,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param requiresPrimitives whether a missing field of a primitive type is an error. If false, the field gets its
  *     default value
+ * @param warnings is told of each field that becomes null although the file's author may expect an empty value
  */
-record ValueJsonConverter(boolean requiresPrimitives) {
+record ValueJsonConverter(boolean requiresPrimitives, Consumer<String> warnings) {
     static void write(SchemaTypeNode type, @Nullable Object value, JsonGenerator out) throws IOException {
         if (value == null) {
             out.writeNull();
@@ -153,8 +155,19 @@ record ValueJsonConverter(boolean requiresPrimitives) {
             } else {
                 values.add(field.type().defaultValue());
             }
+            if (values.get(values.size() - 1) == null) {
+                warnOfNull(type, field, !object.containsKey(field.name()));
+            }
         }
         return values;
+    }
+
+    private void warnOfNull(SchemaTypeNode record, SchemaTypeNode.Field field, boolean isMissing) {
+        if (isMissing) {
+            warnings.accept(record.name + "." + field.name() + " is missing, and is imported as null");
+        } else if (field.type().isContainer()) {
+            warnings.accept(record.name + "." + field.name() + " is null; write [] if you mean an empty collection");
+        }
     }
 
     static void requireKnownFields(String prefix, SchemaTypeNode type, Map<?, ?> object) {

@@ -28,11 +28,12 @@ record ShardExportImportHandler(ShardSchemas schemas, UncommittedBatchState batc
     static final int MIN_STEP_ITEMS = 512;
 
     ShardResponse answer(ExportImportRequest request, Turn<?, ?> turn) {
-        if (request instanceof ExportImportRequest.SetFence && !schemas.usesTags()) {
+        if ((request instanceof ExportImportRequest.SetFence || request instanceof ExportImportRequest.CheckItems)
+                && !schemas.usesTags()) {
             return EntityAdminHandler.levelTooLow("freezing or importing", "would keep running commands");
         }
         try {
-            return new ShardResponse(handle(request, turn), null, null);
+            return ShardResponse.ofValue(handle(request, turn));
         } catch (UncheckedIOException storageFailure) {
             throw storageFailure;
         } catch (IllegalStateException e) {
@@ -60,6 +61,9 @@ record ShardExportImportHandler(ShardSchemas schemas, UncommittedBatchState batc
         } else if (request instanceof ExportImportRequest.ImportItems items) {
             requireVersion(items.version());
             step = importer(items.runId()).store(items.first(), items.items(), turn);
+        } else if (request instanceof ExportImportRequest.CheckItems items) {
+            requireVersion(items.version());
+            step = new ShardImporter(schemas, batch).check(items.first(), items.items(), turn);
         } else {
             return ExportImportRequest.Status.CODEC.encode(status());
         }

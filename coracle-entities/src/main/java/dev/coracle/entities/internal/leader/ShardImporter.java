@@ -19,6 +19,7 @@ import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.TableSchema;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
@@ -41,16 +42,18 @@ final class ShardImporter {
 
     private final ShardSchemas schemas;
     private final UncommittedBatchState batch;
-    private final ShardFence.Import run;
+
+    /** The row that was last checked for a duplicate. */
+    private byte[] uniqueRow = new byte[0];
 
     ShardImporter(ShardSchemas schemas, UncommittedBatchState batch) {
         this.schemas = schemas;
         this.batch = batch;
-        run = Objects.requireNonNull(batch.fence.lastImport());
     }
 
     /** Deletes the next batch of rows left by an earlier import. Messages in the shard's inbox are kept. */
     Step clear(byte[] cursor) {
+        ShardFence.Import run = Objects.requireNonNull(batch.fence.lastImport());
         // Delete nothing once this import has stored items: the request is then a late retry.
         int first = run.items() > 0 ? CLEARED.size() : CLEARED.indexOf(cursor[0]);
         for (byte kind : CLEARED.subList(first, CLEARED.size())) {
@@ -98,6 +101,7 @@ final class ShardImporter {
      * reaches its size or time limit.
      */
     Step store(long first, List<byte[]> items, Turn<?, ?> turn) {
+        ShardFence.Import run = Objects.requireNonNull(batch.fence.lastImport());
         long stored = run.items();
         String failure = "";
         try {
@@ -114,6 +118,30 @@ final class ShardImporter {
         return new Step(List.of(), new byte[0], stored, failure);
     }
 
+    /** Imports each item into a scratch batch. Stops early if an item is invalid, or at the batch's time limit. */
+    Step check(long first, List<byte[]> items, Turn<?, ?> turn) {
+        List<ShardRowPage.Item> rows = new ArrayList<>();
+        String failure = "";
+        try {
+            while (rows.size() < items.size()
+                    && (rows.size() < ShardExportImportHandler.MIN_STEP_ITEMS || !turn.isOver())) {
+                ExportLine line = ExportLine.CODEC.decode(items.get(rows.size()));
+                ShardImporter scratch = new ShardImporter(schemas, batch.scratch());
+                if (line instanceof ExportLine.Item item && !(line instanceof ExportLine.State)) {
+                    // The client checks that an earlier line has this state.
+                    scratch.batch.rows.put(
+                            RowKeys.state(item.key()),
+                            RowValueFormats.STATE.encode(new RowValueFormats.State(1, new byte[0])));
+                }
+                scratch.store(line);
+                rows.add(new ShardRowPage.Item(scratch.uniqueRow, new byte[0]));
+            }
+        } catch (IllegalArgumentException e) {
+            failure = EntityStringValidator.shortened(String.valueOf(e.getMessage()), MAX_REASON_CHARS);
+        }
+        return new Step(rows, new byte[0], first + rows.size(), failure);
+    }
+
     private void store(ExportLine line) {
         if (line instanceof ExportLine.State state) {
             byte[] value = convert(
@@ -122,7 +150,7 @@ final class ShardImporter {
                             schemas.own.state,
                             schemas.decodeState(schemas.requireImportable(schemas.own.state, state.state()))));
             batch.rows.put(
-                    unused("key", RowKeys.state(state.key())),
+                    unused(state, RowKeys.state(state.key())),
                     RowValueFormats.STATE.encode(new RowValueFormats.State(batch.nextId(), value)));
         } else if (line instanceof ExportLine.Row row) {
             storeRow(row);
@@ -151,7 +179,7 @@ final class ShardImporter {
                 RowKeys.table(row.key(), incarnationOf(row), schemas.recorded().storedName(name));
         byte[] key = convert("rowKey", () -> table.rowOf(prefix, schemas.decodeRowKey(name, row.rowKey())));
         batch.rows.put(
-                unused("rowKey", key),
+                unused(row, key),
                 convert(
                         "value",
                         () -> schemas.encode(
@@ -164,7 +192,7 @@ final class ShardImporter {
                 "command",
                 () -> schemas.encodeTimer(
                         schemas.decodeRequest(schemas.requireImportable(schemas.own.requests, timer.command()))));
-        byte[] row = unused("name", RowKeys.with(RowKeys.timers(timer.key(), incarnationOf(timer)), timer.name()));
+        byte[] row = unused(timer, RowKeys.with(RowKeys.timers(timer.key(), incarnationOf(timer)), timer.name()));
         long id = batch.nextId();
         batch.timers.put(row, new RowValueFormats.Timer(millisOf(timer.time()), id, command));
         if (timer.parked() != null) {
@@ -192,7 +220,7 @@ final class ShardImporter {
             return schemas.encode(Objects.requireNonNull(schemas.own.inputOfTask(task.type())), decoded);
         });
         batch.tasks.put(
-                unused("name", RowKeys.with(RowKeys.tasks(item.key(), incarnationOf(item)), item.name())),
+                unused(item, RowKeys.with(RowKeys.tasks(item.key(), incarnationOf(item)), item.name())),
                 task.withInput(
                         Objects.requireNonNull(schemas.own.taskNamed(task.type()))
                                 .name(),
@@ -227,8 +255,7 @@ final class ShardImporter {
                                         own == null ? null : own.result(), Objects.requireNonNull(item.result()))));
             }
         }
-        byte[] row =
-                unused("idempotencyKey", RowKeys.with(RowKeys.of(RowKeys.KEPT, item.key()), item.idempotencyKey()));
+        byte[] row = unused(item, RowKeys.with(RowKeys.of(RowKeys.KEPT, item.key()), item.idempotencyKey()));
         batch.rows.put(
                 row,
                 RowValueFormats.KEPT.encode(new RowValueFormats.Kept(
@@ -291,15 +318,15 @@ final class ShardImporter {
     private long incarnationOf(ExportLine.Item item) {
         RowValueFormats.State state = batch.rows.get(RowKeys.state(item.key()), RowValueFormats.STATE);
         if (state == null) {
-            throw new IllegalArgumentException("key: " + EntityStringValidator.quoted(item.key())
-                    + " has no state in an earlier line; put an entity's state before its rows and timers");
+            throw new IllegalArgumentException(item.missingStateProblem());
         }
         return state.incarnation();
     }
 
-    private byte[] unused(String field, byte[] row) {
+    private byte[] unused(ExportLine.Item item, byte[] row) {
+        uniqueRow = row;
         if (batch.rows.get(row) != null) {
-            throw new IllegalArgumentException(field + ": is a duplicate of an earlier line; remove one of the lines");
+            throw new IllegalArgumentException(item.duplicateProblem());
         }
         return row;
     }

@@ -14,6 +14,16 @@ import org.jspecify.annotations.Nullable;
  * are thrown as {@code UncheckedIOException}.
  */
 public interface RowSource {
+    RowSource EMPTY = new RowSource() {
+        @Override
+        public byte @Nullable [] get(byte[] key) {
+            return null;
+        }
+
+        @Override
+        public void scan(byte[] from, byte[] end, boolean descending, BiPredicate<byte[], byte[]> visitor) {}
+    };
+
     byte @Nullable [] get(byte[] key);
 
     /** Visits the rows with {@code from <= key < end} until the visitor returns false. {@code from} must be before {@code end}. */

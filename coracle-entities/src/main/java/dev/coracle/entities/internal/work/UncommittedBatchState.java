@@ -82,6 +82,11 @@ public final class UncommittedBatchState {
         return lastId;
     }
 
+    /** Returns a separate batch without any rows, for changes that are never committed. */
+    public UncommittedBatchState scratch() {
+        return new UncommittedBatchState(RowSource.EMPTY, metadata, nowMillis);
+    }
+
     public long nextId() {
         return ++lastId;
     }
