@@ -162,7 +162,8 @@ class FieldIndexTest implements EntityShardRouter.Shard {
         shard.admin().migrate(progress -> {}).join();
         assertThat(usesIndex(Orders.type(3), "amount", 9900)).isTrue();
         assertThat(shard.machine.warnings()).isEmpty();
-        assertThatThrownBy(() -> usesIndex(Orders.type(2), "amount", 99)).hasMessageContaining("cannot decode");
+        assertThatThrownBy(() -> usesIndex(Orders.type(2), "amount", 99))
+                .hasMessageContaining("migrated by a newer version");
     }
 
     @Test

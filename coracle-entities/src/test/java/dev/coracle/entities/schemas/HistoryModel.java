@@ -204,9 +204,12 @@ final class HistoryModel {
         for (Part part : Part.values()) {
             for (int release = since + 1; release < latest(); release++) {
                 Version output = version(release, part);
+                List<Map<Part, Version>> later = releases.subList(release, latest());
                 if (output.change.isFunction()
                         && version(release - 1, part).fields.stream()
-                                .anyMatch(field -> !output.has(field.name)
+                                .anyMatch(field -> later.stream()
+                                                .anyMatch(
+                                                        each -> !each.get(part).has(field.name))
                                         && version(latest(), part).has(field.name))) {
                     return true;
                 }
@@ -218,6 +221,14 @@ final class HistoryModel {
     boolean hasFunction(Part part, int from, int to) {
         return IntStream.rangeClosed(from + 1, to)
                 .anyMatch(release -> version(release, part).change.isFunction());
+    }
+
+    /** Returns true if a function adds no field name, in which case a file's schema may be ambiguous. */
+    boolean hasFunctionWithoutNewName() {
+        return releases.stream()
+                .flatMap(release -> release.values().stream())
+                .anyMatch(version ->
+                        version.change == Change.FUNCTION_KEEPING_NAMES || version.change == Change.FUNCTION_REMOVING);
     }
 
     List<Field> numbers(int release) {

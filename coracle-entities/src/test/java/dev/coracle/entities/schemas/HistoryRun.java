@@ -292,7 +292,8 @@ final class HistoryRun {
                 }
             } catch (IOException | RuntimeException e) {
                 require(
-                        e.toString().contains("Finish the upgrade, or restore")
+                        (model.hasFunctionWithoutNewName()
+                                        && e.toString().matches(".*(may have been migrated|is not determined).*"))
                                 || model.reusesName(copy.release.oldest),
                         "an import is refused: " + e);
                 return;

@@ -244,6 +244,27 @@ class ValueConversionTest {
         assertThat(tiered.read(tiered, new Tiered(1, null))).isEqualTo(new Tiered(1, null));
     }
 
+    record WithFee(long amount, long fee) {}
+
+    record Total(long amount) {}
+
+    record SmallTotal(int amount) {}
+
+    record NotedTotal(int amount, String note) {}
+
+    @Test
+    void aValueThatHasPassedTwoFunctionsDoesNotStartAgainAtTheFirst() {
+        DeclaredSchemaChanges first =
+                migrating(NONE, WithFee.class, Total.class, old -> new Total(old.amount + old.fee));
+        Version writer = new Version(
+                SmallTotal.class,
+                migrating(first, Total.class, SmallTotal.class, old -> new SmallTotal((int) (old.amount / 100))));
+        Version reader = new Version(
+                NotedTotal.class,
+                migrating(first, Total.class, NotedTotal.class, old -> new NotedTotal((int) (old.amount / 100), null)));
+        assertThat(reader.read(writer, new SmallTotal(5))).isEqualTo(new NotedTotal(5, null));
+    }
+
     @Test
     void aDeclarationThatCannotWorkIsRefused() {
         assertThatThrownBy(() -> NONE.droppedField(Contact.class, "fax")).hasMessageContaining("still in Contact");

@@ -117,7 +117,7 @@ public final class ConversionConsistencyCheck {
                 && actual != null
                 && expected != null
                 && actual.name().equals(expected.name())) {
-            if (actual.name().equals(field.name())) {
+            if (actual.name().equals(field.name()) && !middle.name().equals(field.name())) {
                 restoredNames.add(stored.kind.equals(SchemaTypeNode.SEALED) ? field.name() : place);
             }
             if (!stored.kind.equals(SchemaTypeNode.ENUM)) {

@@ -1,6 +1,7 @@
 package dev.coracle.entities.internal.conversion;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -46,7 +47,10 @@ final class MigrationSelector {
         for (int i = 0; i < paths.size(); i++) {
             List<ValueMigration> rest = paths.get(i);
             for (ValueMigration migration : migrations) {
-                if (migration.produces(startOf(rest)) && !hasPassed(migration) && seen.add(migration)) {
+                // A value that lists a function has passed the earlier ones, unless they have the same signature.
+                boolean isOpen =
+                        !hasPassed(migration) && (rest.isEmpty() || !isListed(rest.get(0)) || isListed(migration));
+                if (isOpen && migration.produces(startOf(rest)) && seen.add(migration)) {
                     paths.add(Stream.concat(Stream.of(migration), rest.stream()).toList());
                 }
             }
@@ -75,26 +79,46 @@ final class MigrationSelector {
         if (!exact.isEmpty()) {
             return new Selection(exact.get(0), true);
         }
+        if (recorded.isEmpty() && from.hasFunctions() && !to.hasFunctionUnknownTo(from) && from.isDescribedBy(to, to)) {
+            // Only nested classes have changed since the value was written.
+            return Selection.NONE;
+        }
+        List<List<ValueMigration>> copies = filter(paths, path -> from.isDescribedBy(startOf(path), to));
+        if (recorded.isEmpty() && !copies.isEmpty()) {
+            // The function is meant for this type, but a nested class lacks a declaration.
+            return new Selection(copies.get(0), false);
+        }
         if (recorded.isEmpty()) {
             // A listed function remains a candidate only if an earlier function has the same signature.
             fitting = filter(
-                    fitting, path -> !isListed(path.get(0)) || startOf(path).hasAmbiguousSignature());
+                    fitting,
+                    path -> !isListed(path.get(0))
+                            || (sharesSignature(path) && !resemblesOutput(path))
+                            || hasEarlierOrder(path.get(0)));
+        }
+        List<List<ValueMigration>> reordered =
+                filter(fitting, path -> isListed(path.get(0)) && isReorderedInput(path.get(0)));
+        if (reordered.size() == 1) {
+            return new Selection(reordered.get(0), true);
         }
         for (List<ValueMigration> path : fitting) {
             if (fitting.stream().allMatch(other -> precedes(path, other))) {
-                boolean mayHavePassed = isListed(path.get(0)) && fits.test(from, outputOf(path));
+                boolean mayHavePassed = isListed(path.get(0))
+                        && path.stream().anyMatch(function -> fits.test(from, function.target().type));
                 return new Selection(path, !recorded.isEmpty() || !mayHavePassed);
             }
         }
         return fitting.isEmpty() ? withoutFittingFunction() : new Selection(fitting.get(0), false);
     }
 
-    /** Returns true if the written type could be the input of a function that its writer does not list. */
-    boolean fitsUnlistedFunction() {
+    /** Returns true if the written type fits a function, and its schema does not show that it has passed that function. */
+    boolean mayPrecedeFunction() {
         return !from.isScalar()
                 && fittingPaths().stream()
-                        .flatMap(path -> path.stream().skip(path.size() - 1L))
-                        .anyMatch(last -> !isListed(last));
+                        .map(path -> path.get(path.size() - 1))
+                        .anyMatch(last -> !isListed(last)
+                                || isReorderedInput(last)
+                                || (last.input().hasAmbiguousSignature() && !from.hasSameStructure(to)));
     }
 
     private List<List<ValueMigration>> fittingPaths() {
@@ -113,6 +137,44 @@ final class MigrationSelector {
                 .count());
         return new Selection(
                 open.stream().max(bySharedFields.thenComparingInt(List::size)).orElseThrow(), false);
+    }
+
+    /** Returns true if the reader has another function with the same signature, which the writer may have meant. */
+    private boolean sharesSignature(List<ValueMigration> path) {
+        List<String> signature = startOf(path).signature();
+        return startOf(path).hasAmbiguousSignature()
+                || Collections.frequency(path.get(0).target().type.migratedFrom, signature)
+                        > Collections.frequency(from.migratedFrom, signature);
+    }
+
+    /** Returns true if the written type differs from a function's input in an order that the function does not change. */
+    private boolean hasEarlierOrder(ValueMigration function) {
+        List<String> input = function.input().fieldNames();
+        List<String> output = function.target().type.fieldNames();
+        List<String> kept = filter(input, output::contains);
+        return isReorderedInput(function)
+                && kept.equals(filter(output, input::contains))
+                && !kept.equals(filter(from.fieldNames(), kept::contains));
+    }
+
+    private boolean isReorderedInput(ValueMigration function) {
+        return ValueMigration.keyOf(from).equals(function.key())
+                && !ValueMigration.keyOf(function.target().type).equals(function.key());
+    }
+
+    /** Returns true if the written fields have the types of a function's result, but not those of the path's input. */
+    private boolean resemblesOutput(List<ValueMigration> path) {
+        return !hasFieldTypesOf(startOf(path))
+                && path.stream().anyMatch(function -> hasFieldTypesOf(function.target().type));
+    }
+
+    private boolean hasFieldTypesOf(SchemaTypeNode type) {
+        return from.fields.stream()
+                .allMatch(field -> type.droppedFields.contains(field.name())
+                        || type.fields.stream()
+                                .anyMatch(other -> other.matches(field)
+                                        && ValueMigration.outline(other.type())
+                                                .equals(ValueMigration.outline(field.type()))));
     }
 
     private boolean hasFieldAddedAfter(SchemaTypeNode input) {
@@ -144,10 +206,6 @@ final class MigrationSelector {
 
     private SchemaTypeNode startOf(List<ValueMigration> path) {
         return path.isEmpty() ? to : path.get(0).input();
-    }
-
-    private SchemaTypeNode outputOf(List<ValueMigration> path) {
-        return startOf(path.subList(1, path.size()));
     }
 
     private static <T> List<T> filter(List<T> list, Predicate<T> test) {

@@ -67,7 +67,7 @@ public final class SchemaToSchemaValueConverter {
     /** One message per type that may have passed a function which the reader lacks. Only a shard's history can tell. */
     public final Set<String> possiblyNewer = new LinkedHashSet<>();
 
-    /** One message per type that equals the reader's type, but also fits a function's input. */
+    /** One message per type that is converted by name, but also fits a function's input. */
     public final Set<String> possiblyOlder = new LinkedHashSet<>();
 
     /** The functions that this conversion applies, in the form of {@link ConversionFacts#functions}. */
@@ -217,7 +217,7 @@ public final class SchemaToSchemaValueConverter {
         if (!selection.path().isEmpty()) {
             return migrate(from, to, selection.path());
         }
-        if (selector.fitsUnlistedFunction()) {
+        if (selector.mayPrecedeFunction()) {
             possiblyOlder.add(DeclarationAdvice.beforeOrAfterFunction(from, to));
         }
         isComplete &= !to.hasFunctionUnknownTo(from);

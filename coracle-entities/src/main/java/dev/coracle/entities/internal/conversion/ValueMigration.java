@@ -34,7 +34,7 @@ public record ValueMigration(
         return Long.toHexString(ValueSchema.hash((outline(input) + fields).getBytes(StandardCharsets.UTF_8)));
     }
 
-    private static String outline(SchemaTypeNode type) {
+    static String outline(SchemaTypeNode type) {
         return type.isContainer()
                 ? type.kind
                         + type.fields.stream()

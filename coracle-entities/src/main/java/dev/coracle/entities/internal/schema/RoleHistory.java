@@ -183,6 +183,13 @@ final class RoleHistory {
         return problems;
     }
 
+    /** Returns the fields of a schema that the running version has renamed back to their original names. */
+    Set<String> restoredNamesOf(Entry entry) {
+        return previous == null || entry.declarations().isEmpty()
+                ? Set.of()
+                : compareWith(previous, entry, new SchemaNotes(entry.notes())).restoredNames;
+    }
+
     private boolean isNewerThanPrevious(SchemaNotes notes) {
         return previous != null && notes.generation > new SchemaNotes(previous.notes()).generation;
     }
@@ -226,7 +233,9 @@ final class RoleHistory {
             if (!entry.isLive()) {
                 // The running version may be unable to convert a retired schema, which needs the new functions all the
                 // same.
-                newFunctions.forEach(functions::putIfAbsent);
+                if (!isNewerThanPrevious(notes)) {
+                    newFunctions.forEach(functions::putIfAbsent);
+                }
                 functions.forEach(notes.functions::putIfAbsent);
             }
             functions.keySet().forEach(type -> notes.replacedIn.putIfAbsent(type, ownGeneration));

@@ -6,9 +6,11 @@ import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter.Mod
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.SchemaHistory.Entry;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -59,7 +61,9 @@ final class TopicHistory {
 
     private List<String> refusalsOf(Entry entry) {
         SchemaToSchemaValueConverter conversion = history.conversionOf(entry);
-        List<String> refusals = new ArrayList<>(history.deletedDeclarationsOf(entry, conversion.declarations, false));
+        Set<String> declared = new HashSet<>(conversion.declarations);
+        declared.addAll(history.restoredNamesOf(entry));
+        List<String> refusals = new ArrayList<>(history.deletedDeclarationsOf(entry, declared, false));
         for (ReplacedField rename : new SchemaNotes(entry.notes()).renames) {
             boolean stillExists = codec.schema.type.reachableTypes().stream()
                     .anyMatch(type -> type.name.equals(rename.type()) && type.field(rename.name()) != null);
