@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.coracle</groupId>
   <artifactId>coracle-parent</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>${revision}</version>
   <packaging>pom</packaging>
   <name>Coracle</name>
   <description>Raft for Java: a pure consensus core, a durable node, and a framework for replicated state machines.</description>
@@ -47,6 +47,8 @@
   </modules>
 
   <properties>
+    <!-- The version of all modules. Build a fixed one with -Drevision=0.1.0. -->
+    <revision>0.1.0-SNAPSHOT</revision>
     <!-- Where the repository is read. It has no public address yet; the profile publish asks for one. -->
     <coracle.url>https://coracle.invalid</coracle.url>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -57,9 +59,11 @@
     <assertj.version>3.27.7</assertj.version>
     <archunit.version>1.5.1</archunit.version>
     <protobuf.version>4.36.2</protobuf.version>
-    <grpc.version>1.85.1</grpc.version>
+    <grpc.version>1.86.0</grpc.version>
     <!-- That of grpc-netty. No dependencyManagement holds it, so that this build resolves Netty as an application does. -->
     <netty.version>4.2.17.Final</netty.version>
+    <!-- The version that the command line ships. The libraries must not force it on an application with an older gRPC. -->
+    <netty-cli.version>4.2.22.Final</netty-cli.version>
     <!-- The older line, which members must bear beside them. -->
     <netty41.version>4.1.141.Final</netty41.version>
     <jctools.version>4.0.7</jctools.version>
@@ -332,6 +336,7 @@
         <version>1.8.0</version>
         <configuration>
           <flattenMode>ossrh</flattenMode>
+          <updatePomFile>true</updatePomFile>
           <outputDirectory>${project.build.directory}</outputDirectory>
         </configuration>
         <executions>

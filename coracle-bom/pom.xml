@@ -4,7 +4,7 @@
   <parent>
     <groupId>dev.coracle</groupId>
     <artifactId>coracle-parent</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>coracle-bom</artifactId>
   <packaging>pom</packaging>
@@ -41,7 +41,6 @@
         <configuration>
           <!-- Who imports it gets these versions and not those that this build uses besides. -->
           <pomElements><dependencyManagement>interpolate</dependencyManagement></pomElements>
-          <updatePomFile>true</updatePomFile>
         </configuration>
       </plugin>
     </plugins>

@@ -4,7 +4,7 @@
   <parent>
     <groupId>dev.coracle</groupId>
     <artifactId>coracle-parent</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>coracle-cli</artifactId>
   <name>Coracle command line</name>
@@ -12,6 +12,11 @@
   <properties>
     <coracle.test.forks>${coracle.test.forks.alone}</coracle.test.forks>
   </properties>
+  <dependencyManagement>
+    <dependencies>
+      <dependency><groupId>io.netty</groupId><artifactId>netty-bom</artifactId><version>${netty-cli.version}</version><type>pom</type><scope>import</scope></dependency>
+    </dependencies>
+  </dependencyManagement>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-sim</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-testkit</artifactId></dependency>
@@ -37,6 +42,24 @@
   <build>
     <finalName>coracle-cli</finalName>
     <plugins>
+      <!-- Records the commit for the option that prints the version. A build outside a clone has none. -->
+      <plugin>
+        <groupId>io.github.git-commit-id</groupId>
+        <artifactId>git-commit-id-maven-plugin</artifactId>
+        <version>9.0.2</version>
+        <executions>
+          <execution><goals><goal>revision</goal></goals></execution>
+        </executions>
+        <configuration>
+          <useNativeGit>true</useNativeGit>
+          <failOnNoGitDirectory>false</failOnNoGitDirectory>
+          <failOnUnableToExtractRepoInfo>false</failOnUnableToExtractRepoInfo>
+          <abbrevLength>8</abbrevLength>
+          <includeOnlyProperties>git.commit.id.abbrev</includeOnlyProperties>
+          <generateGitPropertiesFile>true</generateGitPropertiesFile>
+          <generateGitPropertiesFilename>${project.build.outputDirectory}/dev/coracle/cli/git.properties</generateGitPropertiesFilename>
+        </configuration>
+      </plugin>
       <!-- target/coracle-cli.jar and target/lib run as they stand: the manifest names exactly the jars of this build. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

@@ -4,7 +4,7 @@
   <parent>
     <groupId>dev.coracle</groupId>
     <artifactId>coracle-parent</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>coracle-etcd</artifactId>
   <name>Coracle store over etcd's API</name>

@@ -4,15 +4,15 @@
   <parent>
     <groupId>dev.coracle</groupId>
     <artifactId>coracle-parent</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>coracle-race</artifactId>
   <name>Coracle race</name>
   <description>Comparative benchmarks that run the same load on Coracle and on other Raft implementations for the JVM.</description>
   <properties>
-    <aeron.version>1.47.4</aeron.version>
+    <aeron.version>1.51.0</aeron.version>
     <curator.version>5.9.0</curator.version>
-    <microraft.version>0.7</microraft.version>
+    <microraft.version>0.9</microraft.version>
     <ratis.version>3.3.0</ratis.version>
   </properties>
   <dependencies>

@@ -20,6 +20,7 @@ import dev.coracle.internal.membership.RemoveMemberTask;
 import dev.coracle.internal.membership.TransferLeadershipTask;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.PendingRequestTracker;
+import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.status.SafeStopEvaluator;
 import dev.coracle.internal.verify.ClusterStateVerifier;
 import dev.coracle.node.RaftNode;
@@ -101,6 +102,11 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> RaftBuilder<C, R, S> builder(
             S machine, Codec<C> commands, Codec<R> results) {
         return new RaftBuilder<>(machine, commands, results);
+    }
+
+    /** Returns the level (format version) of this Coracle release. */
+    public static int formatLevel() {
+        return CompatibilityVersion.LEVEL;
     }
 
     /**

@@ -15,7 +15,6 @@ import picocli.CommandLine.Parameters;
         name = "conformance",
         description = "Runs the test scripts of etcd's raft against the core.",
         mixinStandardHelpOptions = true,
-        versionProvider = CoracleCommand.Version.class,
         exitCodeListHeading = "%nExit status:%n",
         exitCodeList = {
             Conformance.ALL_PASSED + ":every script passed",

@@ -1,6 +1,10 @@
 package dev.coracle.cli;
 
+import dev.coracle.Raft;
 import dev.coracle.commands.internal.GroupedCommandList;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Properties;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -22,7 +26,6 @@ import picocli.CommandLine.Spec;
             "",
         },
         mixinStandardHelpOptions = true,
-        versionProvider = CoracleCommand.Version.class,
         modelTransformer = CoracleCommand.Headings.class,
         synopsisSubcommandLabel = "COMMAND",
         footer = {
@@ -56,12 +59,22 @@ final class CoracleCommand implements Runnable {
         }
     }
 
-    /** Provides the build's version from the jar's manifest. */
+    /** Provides the build's version, commit and level. */
     static final class Version implements CommandLine.IVersionProvider {
         @Override
-        public String[] getVersion() {
+        public String[] getVersion() throws IOException {
+            Properties git = new Properties();
+            try (InputStream in = CoracleCommand.class.getResourceAsStream("git.properties")) {
+                if (in != null) {
+                    git.load(in);
+                }
+            }
             String version = CoracleCommand.class.getPackage().getImplementationVersion();
-            return new String[] {"coracle " + (version == null ? "(not from a jar)" : version)};
+            return new String[] {
+                "coracle " + (version == null ? "(not from a jar)" : version) + " (commit "
+                        + git.getProperty("git.commit.id.abbrev", "unknown") + ", level " + Raft.formatLevel()
+                        + ")"
+            };
         }
     }
 }

@@ -90,6 +90,7 @@ public final class Main {
             // commands run.
             program.addSubcommand(arguments[0], wanted.get());
         }
+        setVersion(program);
         program.setOut(out)
                 .setErr(err)
                 .setExpandAtFiles(false)
@@ -110,6 +111,11 @@ public final class Main {
                     + " coracle-cli/target/lib/rocksdbjni-*.jar from a build into the lib directory");
             return CommandLine.ExitCode.SOFTWARE;
         }
+    }
+
+    private static void setVersion(CommandLine command) {
+        command.getCommandSpec().versionProvider(new CoracleCommand.Version());
+        command.getSubcommands().values().forEach(Main::setVersion);
     }
 
     /** Prints an argument error without the full usage text, which would scroll the error off the screen. */

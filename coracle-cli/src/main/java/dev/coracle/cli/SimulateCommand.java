@@ -37,7 +37,6 @@ import picocli.CommandLine.Spec;
                     + " The same seed gives the same run. A failure prints the command that reproduces it.",
         },
         mixinStandardHelpOptions = true,
-        versionProvider = CoracleCommand.Version.class,
         exitCodeListHeading = "%nExit status:%n",
         exitCodeList = {"0:every seed passed", "1:a seed failed"})
 final class SimulateCommand implements Callable<Integer> {

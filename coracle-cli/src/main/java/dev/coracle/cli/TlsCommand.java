@@ -17,7 +17,6 @@ import picocli.CommandLine.Spec;
         name = "tls",
         description = "Creates the TLS file for a cluster.",
         mixinStandardHelpOptions = true,
-        versionProvider = CoracleCommand.Version.class,
         synopsisSubcommandLabel = "COMMAND")
 final class TlsCommand {
     @Spec
@@ -28,8 +27,7 @@ final class TlsCommand {
             description =
                     "Writes a new private key and certificate to a file that only you can read. Everyone with this file has full access to the cluster.",
             footer = {"", "Example:", "  coracle tls init cluster.pem"},
-            mixinStandardHelpOptions = true,
-            versionProvider = CoracleCommand.Version.class)
+            mixinStandardHelpOptions = true)
     int init(@Parameters(paramLabel = "FILE", description = "The file to create. It must not exist.") Path file)
             throws InterruptedException {
         String reason;

@@ -60,9 +60,9 @@ class MainTest {
     }
 
     @Test
-    void versionNamesTheProgram() {
+    void versionHasTheCommitAndTheLevel() {
         assertThat(run("--version")).isZero();
-        assertThat(out.toString()).startsWith("coracle ");
+        assertThat(out.toString()).matches("coracle .+ \\(commit ([0-9a-f]{8}|unknown), level \\d+\\)\\R");
     }
 
     @Test

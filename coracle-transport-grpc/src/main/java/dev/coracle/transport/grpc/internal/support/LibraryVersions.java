@@ -19,9 +19,12 @@ import java.util.stream.Stream;
  */
 record LibraryVersions(Map<String, String> grpc, Map<String, String> netty) {
     /** The gRPC and Netty versions that Coracle's POM declares. */
-    static final String GRPC = "1.85.1";
+    static final String GRPC = "1.86.0";
 
     static final String NETTY = "4.2.17.Final";
+
+    /** The Netty version that the command line ships. */
+    private static final String CLI_NETTY = "4.2.22.Final";
 
     static LibraryVersions find() {
         Map<String, String> grpc = versionsOf(Map.of(
@@ -77,7 +80,8 @@ record LibraryVersions(Map<String, String> grpc, Map<String, String> netty) {
 
     /** Checks whether both libraries are known to have the versions that Coracle depends on. */
     boolean areOurs() {
-        return isGrpcOurs() && Set.copyOf(netty.values()).equals(Set.of(NETTY));
+        Set<String> found = Set.copyOf(netty.values());
+        return isGrpcOurs() && (found.equals(Set.of(NETTY)) || found.equals(Set.of(CLI_NETTY)));
     }
 
     private boolean isGrpcOurs() {
