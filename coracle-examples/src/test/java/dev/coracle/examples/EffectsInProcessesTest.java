@@ -16,6 +16,7 @@ import dev.coracle.effects.Event;
 import dev.coracle.effects.Once;
 import dev.coracle.effects.Publisher;
 import dev.coracle.effects.Topic;
+import dev.coracle.server.testing.NeedsReleases;
 import dev.coracle.server.testing.Released;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Jvm;
@@ -252,6 +253,7 @@ class EffectsInProcessesTest {
 
     @ParameterizedTest
     @MethodSource("release")
+    @NeedsReleases
     void anApplicationOfAReleaseGainsEffectsInARollingUpgrade(Path release) throws Exception {
         for (String address : addresses) {
             processes.put(address, Released.start(release, Plain.class, argumentsOf(address)));

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.coracle.ClusterKind;
 import dev.coracle.Codec;
 import dev.coracle.RaftClient;
+import dev.coracle.server.testing.NeedsReleases;
 import dev.coracle.server.testing.Released;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
@@ -152,6 +153,7 @@ class LevelsTest {
     @Tag("long")
     @ParameterizedTest
     @MethodSource("release")
+    @NeedsReleases
     void aMixedStoreLogsNothingNewAndGoesBack(Path release) throws Exception {
         process = Released.start(release, LevelParticipant.class);
         Seat older = new Seat().start(released, "store", "");
@@ -195,6 +197,7 @@ class LevelsTest {
     @Tag("long")
     @ParameterizedTest
     @MethodSource("machines")
+    @NeedsReleases
     void level5WaitsForTheLastReleasedMemberAndThenKeepsItOut(Path release, String machine) throws Exception {
         process = Released.start(release, LevelParticipant.class);
         boolean disk = machine.equals("disk");
@@ -255,6 +258,7 @@ class LevelsTest {
     @Tag("long")
     @ParameterizedTest
     @MethodSource("release")
+    @NeedsReleases
     void aReleasedLeaderOnDiskDoesNotTakeLevel5ForADisk(Path release) throws Exception {
         process = Released.start(release, LevelParticipant.class);
         Seat first = new Seat().start(released, "heap", "");

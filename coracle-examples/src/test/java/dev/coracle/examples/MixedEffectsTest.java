@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.ClusterClient;
 import dev.coracle.HostClient;
 import dev.coracle.Member;
+import dev.coracle.server.testing.NeedsReleases;
 import dev.coracle.server.testing.Released;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
@@ -125,6 +126,7 @@ class MixedEffectsTest {
 
     @ParameterizedTest
     @MethodSource("dev.coracle.server.testing.Released#withPlacement")
+    @NeedsReleases
     void eachVersionLeadsEffectsAndMovesAndTheWayBackStaysOpen(Path version) throws Exception {
         process = Released.start(version, TillParticipant.class);
         released = Side.in(process);

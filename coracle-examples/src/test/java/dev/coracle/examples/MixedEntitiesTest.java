@@ -11,6 +11,7 @@ import dev.coracle.commands.ClusterCommand;
 import dev.coracle.effects.Once;
 import dev.coracle.entities.Entities;
 import dev.coracle.server.EntitiesCommand;
+import dev.coracle.server.testing.NeedsReleases;
 import dev.coracle.server.testing.Released;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
@@ -75,6 +76,7 @@ class MixedEntitiesTest {
 
     @ParameterizedTest
     @MethodSource("releases")
+    @NeedsReleases
     void eachVersionFinishesTheWorkOfTheOther(Path version) throws Exception {
         startCluster(version, false);
         released.perform("stop", addresses.get(1));
@@ -111,6 +113,7 @@ class MixedEntitiesTest {
 
     @ParameterizedTest
     @MethodSource("dev.coracle.examples.ReleasedEntitiesTest#releases")
+    @NeedsReleases
     void fieldsOfTheReleasesValuesAndCallsCanBeReorderedFromLevel9(Path version) throws Exception {
         startCluster(version, true);
         // Host 2 has no shape file, so it yields the leadership of empty shards as well as of shards with values.
@@ -160,6 +163,7 @@ class MixedEntitiesTest {
 
     @ParameterizedTest(allowZeroInvocations = true)
     @MethodSource("releasesWithoutSearches")
+    @NeedsReleases
     void newKindsOfReadsGetARightAnswerOrAClearError(Path version) throws Exception {
         startCluster(version, false);
         released.perform("open", "ann");

@@ -6,6 +6,7 @@ import dev.coracle.ClusterClient;
 import dev.coracle.HostClient;
 import dev.coracle.Member;
 import dev.coracle.RaftHost;
+import dev.coracle.server.testing.NeedsReleases;
 import dev.coracle.server.testing.Released;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
@@ -69,6 +70,7 @@ class MixedHostsTest {
 
     @ParameterizedTest
     @MethodSource("releases")
+    @NeedsReleases
     void eachVersionServesTheOther(Path version) throws Exception {
         process = Released.start(version, HostParticipant.class);
         released = Side.in(process);
@@ -86,6 +88,7 @@ class MixedHostsTest {
 
     @ParameterizedTest(allowZeroInvocations = true)
     @MethodSource("lastReleaseWithoutAutomaticRemoval")
+    @NeedsReleases
     void automaticRemovalWaitsForTheUpgrade(Path version) throws Exception {
         process = Released.start(version, HostParticipant.class);
         released = Side.in(process);

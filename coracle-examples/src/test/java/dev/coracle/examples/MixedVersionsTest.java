@@ -3,6 +3,7 @@ package dev.coracle.examples;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.examples.Participant.Kind;
+import dev.coracle.server.testing.NeedsReleases;
 import dev.coracle.server.testing.Released;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
@@ -80,6 +81,7 @@ class MixedVersionsTest {
 
     @ParameterizedTest
     @MethodSource("mixtures")
+    @NeedsReleases
     void eachVersionServesTheOther(Path release, Kind kind) throws Exception {
         version = release;
         process = Released.start(version, Participant.class, kind.name());

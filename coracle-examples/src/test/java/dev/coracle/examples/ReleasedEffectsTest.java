@@ -19,6 +19,7 @@ import dev.coracle.effects.EffectsStatus;
 import dev.coracle.effects.Event;
 import dev.coracle.effects.Once;
 import dev.coracle.effects.Publisher;
+import dev.coracle.server.testing.NeedsReleases;
 import dev.coracle.server.testing.Released;
 import dev.coracle.store.Store;
 import dev.coracle.testsupport.Await;
@@ -98,6 +99,7 @@ class ReleasedEffectsTest {
 
     @ParameterizedTest
     @MethodSource("members")
+    @NeedsReleases
     void aMemberOrItsBackupGoesOn(Path version, String name, boolean restored) throws Exception {
         unpack(version, "effects");
         Path directory = folder.resolve(restored ? "restored" : name);
@@ -133,6 +135,7 @@ class ReleasedEffectsTest {
 
     @ParameterizedTest
     @MethodSource("placed")
+    @NeedsReleases
     void theHostsFinishTheirMoveTheirDeletionAndTheirEffects(Path version) throws Exception {
         unpack(version, "placed");
         for (int id = 1; id <= 3; id++) {
@@ -164,6 +167,7 @@ class ReleasedEffectsTest {
 
     @ParameterizedTest
     @MethodSource("backups")
+    @NeedsReleases
     void aBackupOfTheHostsIsRestored(Path version, String name) throws Exception {
         unpack(version, "placed");
         unchecked.keySet().removeIf(key -> key.matches("moving|place\\..*"));

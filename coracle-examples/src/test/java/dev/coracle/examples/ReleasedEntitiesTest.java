@@ -23,6 +23,7 @@ import dev.coracle.examples.Account.Book;
 import dev.coracle.examples.Account.Booking;
 import dev.coracle.examples.Account.Open;
 import dev.coracle.examples.Account.Rows;
+import dev.coracle.server.testing.NeedsReleases;
 import dev.coracle.server.testing.Released;
 import dev.coracle.testsupport.Await;
 import java.io.ByteArrayInputStream;
@@ -102,6 +103,7 @@ class ReleasedEntitiesTest {
 
     @ParameterizedTest
     @MethodSource("releases")
+    @NeedsReleases
     void theHostsKeepTheirDataAndFinishTheirWork(Path version) throws Exception {
         expected = Released.unpack(version, "entities", folder);
         checkCluster(folder, 3);
@@ -109,6 +111,7 @@ class ReleasedEntitiesTest {
 
     @ParameterizedTest
     @MethodSource("backups")
+    @NeedsReleases
     void aRestoredBackupKeepsItsDataAndFinishesItsWork(Path version, String name) throws Exception {
         expected = Released.unpack(version, "entities", folder);
         expected.replaceAll((key, value) -> key.startsWith("held.") ? "true" : value);
@@ -121,6 +124,7 @@ class ReleasedEntitiesTest {
 
     @ParameterizedTest(allowZeroInvocations = true)
     @MethodSource("backups")
+    @NeedsReleases
     void aBackupCanBeCheckedAndRehearsed(Path version, String name) throws Exception {
         expected = Released.unpack(version, "entities", folder);
         byte[] backup = Files.readAllBytes(folder.resolve(name + ".backup"));

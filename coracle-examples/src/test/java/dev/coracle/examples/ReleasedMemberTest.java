@@ -7,6 +7,7 @@ import dev.coracle.Member;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.StateMachine;
+import dev.coracle.server.testing.NeedsReleases;
 import dev.coracle.server.testing.Released;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -89,6 +90,7 @@ class ReleasedMemberTest {
     /** The released member gets votes that carry a commit index, and the empty entries of the check. */
     @ParameterizedTest
     @MethodSource("dev.coracle.server.testing.Released#oldestAndNewest()")
+    @NeedsReleases
     void aReleasedVoterCountsWhenThisVersionChangesTheVoters(Path version, @TempDir Path folder) throws Exception {
         Process founder = startFounder(version, folder.resolve("1"));
         try (Raft<Long, Long, Sum> second =
@@ -114,6 +116,7 @@ class ReleasedMemberTest {
 
     @ParameterizedTest
     @MethodSource("dev.coracle.server.testing.Released#newest")
+    @NeedsReleases
     void allAreReplacedUnderLoad(Path version, @TempDir Path folder) throws Exception {
         Process founder = startFounder(version, folder.resolve("1"));
         List<Raft<Long, Long, Sum>> members = new ArrayList<>();

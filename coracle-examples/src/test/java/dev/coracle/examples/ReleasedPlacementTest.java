@@ -9,6 +9,7 @@ import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.StoppedHost;
 import dev.coracle.ValueStateMachine;
+import dev.coracle.server.testing.NeedsReleases;
 import dev.coracle.server.testing.Released;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
@@ -111,6 +112,7 @@ class ReleasedPlacementTest {
 
     @ParameterizedTest
     @MethodSource("dev.coracle.examples.EffectsInProcessesTest#release")
+    @NeedsReleases
     void nothingMovesBeforeTheLastHostIsUpgradedAndAnOldClientFollows(Path release) throws Exception {
         addresses = Ports.addresses(4);
         Process old = startOld(release);
@@ -153,6 +155,7 @@ class ReleasedPlacementTest {
 
     @ParameterizedTest
     @MethodSource("dev.coracle.examples.EffectsInProcessesTest#release")
+    @NeedsReleases
     void aBackupThroughANewHostHasTheGroupsThatOnlyOldOnesRun(Path release) throws Exception {
         addresses = Ports.addresses(2);
         startOld(release);

@@ -2,6 +2,7 @@ package dev.coracle.examples;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.server.testing.NeedsReleases;
 import java.io.File;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ReleasedProgramsTest {
     @ParameterizedTest
     @MethodSource("dev.coracle.server.testing.Released#versions")
+    @NeedsReleases
     void aProgramOfThenRuns(Path version, @TempDir Path folder) throws Exception {
         String classPath;
         try (Stream<Path> jars = Files.list(version)) {

@@ -24,6 +24,7 @@ import dev.coracle.entities.TestEntities;
 import dev.coracle.examples.Orders.V1;
 import dev.coracle.examples.Orders.V2;
 import dev.coracle.examples.Orders.V3;
+import dev.coracle.server.testing.NeedsReleases;
 import dev.coracle.server.testing.Released;
 import dev.coracle.testsupport.Await;
 import java.io.IOException;
@@ -85,6 +86,7 @@ class ReleasedSchemasTest {
 
     @ParameterizedTest
     @MethodSource("releases")
+    @NeedsReleases
     void upgradedHostsKeepTheirDataAndFinishTheirWork(Path version) throws Exception {
         expected = Released.unpack(version, "schemas", folder);
         startHosts(folder, 3);
@@ -107,6 +109,7 @@ class ReleasedSchemasTest {
 
     @ParameterizedTest
     @MethodSource("backups")
+    @NeedsReleases
     void aRestoredBackupKeepsItsDataAndFinishesItsWork(Path version, String name, int shards) throws Exception {
         expected = Released.unpack(version, "schemas", folder);
         shardCount = shards;
@@ -122,6 +125,7 @@ class ReleasedSchemasTest {
 
     @ParameterizedTest
     @MethodSource("releases")
+    @NeedsReleases
     void anImportedExportKeepsItsDataAndFinishesItsWork(Path version) throws Exception {
         expected = Released.unpack(version, "schemas", folder);
         Path imported = Files.createDirectory(folder.resolve("imported"));
@@ -136,6 +140,7 @@ class ReleasedSchemasTest {
 
     @ParameterizedTest
     @MethodSource("releases")
+    @NeedsReleases
     void theSchemaFileAcceptsOnlyATypeThatReadsItsValues(Path version) throws Exception {
         Released.unpack(version, "schemas", folder);
         Path file = folder.resolve("orders.schema");

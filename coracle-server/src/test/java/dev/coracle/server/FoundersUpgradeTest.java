@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.coracle.Member;
+import dev.coracle.server.testing.NeedsReleases;
 import dev.coracle.server.testing.Released;
 import dev.coracle.store.Store;
 import dev.coracle.testsupport.Await;
@@ -73,6 +74,7 @@ class FoundersUpgradeTest {
 
     @ParameterizedTest
     @MethodSource("versions")
+    @NeedsReleases
     void podsThatKeepOrLoseTheirVolumesStayInTheCluster(Path version) throws Exception {
         startOlder(version, 0, 1, 2);
         try (Store client =
@@ -97,6 +99,7 @@ class FoundersUpgradeTest {
 
     @ParameterizedTest
     @MethodSource("versions")
+    @NeedsReleases
     void anOlderLaterPodKeepsEmptiedFoundersFromFounding(Path version) throws Exception {
         startOlder(version, 0, 3);
         kill(0);

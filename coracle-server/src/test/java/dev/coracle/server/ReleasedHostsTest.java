@@ -13,6 +13,7 @@ import dev.coracle.SessionId;
 import dev.coracle.StoppedHost;
 import dev.coracle.ValueStateMachine;
 import dev.coracle.rocksdb.RocksDbStateMachine;
+import dev.coracle.server.testing.NeedsReleases;
 import dev.coracle.server.testing.Released;
 import dev.coracle.store.Contender;
 import dev.coracle.store.LockState;
@@ -93,6 +94,7 @@ class ReleasedHostsTest {
 
     @ParameterizedTest
     @MethodSource("versions")
+    @NeedsReleases
     void theHostsGoOn(Path version) throws Exception {
         Map<String, String> expected = Released.unpack(version, "hosts", folder);
         List<FutureTask<RaftHost>> starts = new ArrayList<>();
@@ -124,6 +126,7 @@ class ReleasedHostsTest {
 
     @ParameterizedTest
     @MethodSource("versions")
+    @NeedsReleases
     void theirBackupsAreRestored(Path version) throws Exception {
         Map<String, String> expected = Released.unpack(version, "hosts", folder);
         expected.keySet().removeIf(key -> key.matches("session|(host|cluster)\\..*"));
@@ -141,6 +144,7 @@ class ReleasedHostsTest {
 
     @ParameterizedTest
     @MethodSource("versions")
+    @NeedsReleases
     void theBackupOfOneGroupIsRestored(Path version) throws Exception {
         Map<String, String> expected = Released.unpack(version, "hosts", folder);
         try (InputStream backup = Files.newInputStream(folder.resolve("table.backup"))) {

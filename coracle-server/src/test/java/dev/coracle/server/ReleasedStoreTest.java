@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.Codec;
 import dev.coracle.StoppedMember;
 import dev.coracle.StoreRevisions;
+import dev.coracle.server.testing.NeedsReleases;
 import dev.coracle.server.testing.Released;
 import dev.coracle.store.Event;
 import dev.coracle.store.KeyValue;
@@ -61,6 +62,7 @@ class ReleasedStoreTest {
     /** The first member is the program with the settings of then, the others are embedded. */
     @ParameterizedTest
     @MethodSource("versions")
+    @NeedsReleases
     void aStoreGoesOn(Path version, @TempDir Path folder) throws Exception {
         Map<String, String> expected = Released.unpack(version, "store", folder);
         List<String> command = Jvm.small().command(Main.class);
@@ -86,6 +88,7 @@ class ReleasedStoreTest {
 
     @ParameterizedTest
     @MethodSource("versions")
+    @NeedsReleases
     void itsBackupsAreRestored(Path version, @TempDir Path folder) throws Exception {
         Map<String, String> expected = Released.unpack(version, "store", folder);
         long revision = Long.parseLong(expected.get("revision"));

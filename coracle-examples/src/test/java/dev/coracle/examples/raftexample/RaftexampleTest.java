@@ -11,6 +11,7 @@ import dev.coracle.raft.ConfState;
 import dev.coracle.raft.EntryType;
 import dev.coracle.raft.HardState;
 import dev.coracle.raft.SnapshotMetadata;
+import dev.coracle.server.testing.NeedsReleases;
 import dev.coracle.server.testing.Released;
 import dev.coracle.testsupport.Ports;
 import dev.coracle.wal.FileSnapshotStore;
@@ -123,6 +124,7 @@ class RaftexampleTest {
 
     @ParameterizedTest
     @MethodSource("dev.coracle.server.testing.Released#versions")
+    @NeedsReleases
     void theClustersOfReleasedVersionsGoOn(Path version) throws Exception {
         Map<String, String> contents = Released.unpack(version, "raftexample", directory);
         List<String> peers = List.of(

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 
 /**
  * The releases in {@code shared/released}: a folder each, with its jars and the data that its members wrote. A method
- * that selects releases skips the calling test if it finds none.
+ * that selects releases skips the calling test if it finds none. Annotate such a test with {@link NeedsReleases}.
  */
 public final class Released {
     /** The releases in their order. One that is not listed counts as newer than these. */
@@ -29,7 +29,13 @@ public final class Released {
     /** Whether {@link #oldestAndNewest} leaves out the oldest release. CI sets the property for three commits in four. */
     private static final boolean SKIPS_OLDEST = Boolean.getBoolean("coracle.skip.oldest.release");
 
+    private static final Path FOLDER = Path.of(System.getProperty("coracle.shared", "."), "released");
+
     private Released() {}
+
+    public static boolean exist() {
+        return Files.isDirectory(FOLDER);
+    }
 
     private static List<String> readOrder() {
         try (Stream<String> lines = Files.lines(Path.of("../.ci/releases"))) {
@@ -46,10 +52,9 @@ public final class Released {
 
     /** Returns the folders of the releases that meet a condition, oldest first. */
     public static List<Path> matching(Predicate<Path> condition) throws IOException {
-        Path released = Path.of(System.getProperty("coracle.shared", "."), "released");
-        String missing = "the releases for this test are not in " + released + " (property coracle.shared)";
-        assumeTrue(Files.isDirectory(released), missing);
-        try (Stream<Path> entries = Files.list(released)) {
+        String missing = "the releases for this test are not in " + FOLDER + " (property coracle.shared)";
+        assumeTrue(exist(), missing);
+        try (Stream<Path> entries = Files.list(FOLDER)) {
             List<Path> found = entries.filter(Files::isDirectory)
                     .filter(condition)
                     .sorted(Comparator.comparingInt(Released::rank).thenComparing(Comparator.naturalOrder()))

@@ -11,6 +11,7 @@ import dev.coracle.RaftException;
 import dev.coracle.codec.Bincode;
 import dev.coracle.codec.CodecException;
 import dev.coracle.server.internal.settings.RaftifyConfig;
+import dev.coracle.server.testing.NeedsReleases;
 import dev.coracle.server.testing.Released;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
@@ -136,6 +137,7 @@ class MemstoreUpgradeTest {
 
     @ParameterizedTest
     @MethodSource("dev.coracle.server.testing.Released#oldestAndNewest()")
+    @NeedsReleases
     void noMemberStops(Path version) throws Exception {
         boolean deletes = !version.endsWith(WITHOUT_DELETIONS);
         addresses = Ports.addresses(3);
@@ -176,6 +178,7 @@ class MemstoreUpgradeTest {
 
     @ParameterizedTest
     @MethodSource("dev.coracle.server.testing.Released#oldestAndNewest()")
+    @NeedsReleases
     void aRequiredVersionKeepsReleasedMembersOut(Path version) throws Exception {
         addresses = Ports.addresses(3);
         old = Released.start(version, OldMembers.class, version.getFileName().toString(), addresses.get(0));

@@ -9,6 +9,7 @@ import dev.coracle.Raft;
 import dev.coracle.SessionId;
 import dev.coracle.StoppedMember;
 import dev.coracle.server.MemstoreMain;
+import dev.coracle.server.testing.NeedsReleases;
 import dev.coracle.server.testing.Released;
 import dev.coracle.testsupport.Jvm;
 import java.io.BufferedReader;
@@ -67,6 +68,7 @@ class ReleasedMemstoreTest {
     @Tag("long")
     @ParameterizedTest
     @MethodSource("versionsBeforeLevels")
+    @NeedsReleases
     void aClusterOfTheFirstReleasesGoesOn(Path version, @TempDir Path folder) throws Exception {
         aClusterGoesOn(version, folder);
     }
@@ -75,6 +77,7 @@ class ReleasedMemstoreTest {
     @Tag("slow")
     @ParameterizedTest
     @MethodSource("versionsWithLevels")
+    @NeedsReleases
     void aClusterGoesOn(Path version, @TempDir Path folder) throws Exception {
         Map<String, String> contents = Released.unpack(version, "native", folder);
         Process first = start(folder, 1, address(contents, 1));
@@ -116,6 +119,7 @@ class ReleasedMemstoreTest {
     @Tag("slow")
     @ParameterizedTest
     @MethodSource("versionsWithBackup")
+    @NeedsReleases
     void aBackupIsRestored(Path version, @TempDir Path folder) throws Exception {
         Map<String, String> contents = Released.contents(version, "native");
         try (InputStream backup = Files.newInputStream(version.resolve("native.backup"))) {
@@ -143,6 +147,7 @@ class ReleasedMemstoreTest {
     @Tag("slow")
     @ParameterizedTest
     @MethodSource("versionsOnDisk")
+    @NeedsReleases
     void aClusterOnDiskGoesOn(Path version, @TempDir Path folder) throws Exception {
         Map<String, String> contents = Released.unpack(version, "disk", folder);
         try (var first = startOnDisk(folder.resolve("d1"), address(contents, 1));
@@ -166,6 +171,7 @@ class ReleasedMemstoreTest {
     @Tag("slow")
     @ParameterizedTest
     @MethodSource("versionsOnDisk")
+    @NeedsReleases
     void aBackupOfAStateOnDiskIsRestored(Path version, @TempDir Path folder) throws Exception {
         Map<String, String> contents = Released.unpack(version, "disk", folder);
         try (InputStream backup = Files.newInputStream(folder.resolve("running.backup"))) {
