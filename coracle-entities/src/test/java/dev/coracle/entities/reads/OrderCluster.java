@@ -86,15 +86,16 @@ final class OrderCluster implements AutoCloseable {
                 () -> join(client.placement().handle((status, failure) -> failure == null && status.isSettled())));
     }
 
+    /** Returns the host that leads a key's shard, or -1 if the status names none. */
     int leaderOf(String key) {
         String shard = Orders.NAME + "/"
                 + hosts[0].shards(Orders.NAME, ShardGroupTypeFactory.ofClient(Orders.NAME))
                         .indexOf(key);
         return (int) join(client.status()).groups().stream()
                         .filter(group -> group.name().equals(shard))
+                        .mapToLong(group -> group.leader())
                         .findFirst()
-                        .orElseThrow()
-                        .leader()
+                        .orElse(0)
                 - 1;
     }
 
