@@ -266,6 +266,8 @@ public final class ReadRun {
         }
         writeDuring(() -> {});
         waitDuring(() -> {
+            // A restore is refused while hosts still count as unresponsive.
+            cluster.processes.run(Duration.ofSeconds(5));
             cluster.operate(
                     () -> cluster.client.restore(GroupRestore.ofHosts(new ByteArrayInputStream(file.toByteArray()))
                             .replacing()
