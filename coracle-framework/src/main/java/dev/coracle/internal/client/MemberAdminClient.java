@@ -363,10 +363,10 @@ public final class MemberAdminClient {
     private CompletableFuture<Void> requireUnharmed(List<MembersReply> asked) {
         return CompletableFuture.allOf(asked.stream()
                 .map(member -> probeStateMachine(member).exceptionally(error -> {
-                    String text =
-                            member.address() + " has stopped, or its state machine hangs, since it was asked for a"
-                                    + " snapshot. No other member is asked, because that may do the same to it. See that"
-                                    + " member's log; if the snapshot was not the cause, try again";
+                    String text = member.address()
+                            + " has stopped, or its state machine hangs, since it was asked for a snapshot. No other"
+                            + " member is asked, because that may stop it too. See that member's log; if the snapshot was"
+                            + " not the cause, try again";
                     LOG.warn("{}", text);
                     throw new CompletionException(new IOException(text, RpcClientUtils.cause(error)));
                 }))
@@ -569,7 +569,10 @@ public final class MemberAdminClient {
         if (closed) {
             close();
         } else if (pending.size() > MAX_PENDING) {
-            fail(number, new IOException("the client has " + MAX_PENDING + " open requests already: wait for them"));
+            fail(
+                    number,
+                    new IOException(
+                            "the client has " + MAX_PENDING + " pending requests already: wait for them to complete"));
         } else {
             expireAfter(number, limit, isExtended, 0);
             var unused = CompletableFuture.completedFuture(request)

@@ -200,7 +200,7 @@ public final class BootstrapDiscovery implements AutoCloseable {
             throw new StartException(
                     StartException.Kind.ADDRESS,
                     settings.name("raftAddress") + ": " + e.getMessage()
-                            + ". It must be an address of this machine, with a port on which nothing else listens",
+                            + ". It must be an address of this machine, with a free port",
                     e);
         }
     }

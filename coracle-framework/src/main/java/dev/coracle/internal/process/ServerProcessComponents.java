@@ -481,7 +481,7 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
             throw new StartException(
                     StartException.Kind.ADDRESS,
                     settings.name("raftAddress") + ": " + e.getMessage()
-                            + ". It must be an address of this machine, with a port on which nothing else listens",
+                            + ". It must be an address of this machine, with a free port",
                     e);
         }
     }

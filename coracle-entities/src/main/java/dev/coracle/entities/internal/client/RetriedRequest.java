@@ -1,6 +1,7 @@
 package dev.coracle.entities.internal.client;
 
 import dev.coracle.RaftException;
+import dev.coracle.node.text.Phrase;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,7 +66,7 @@ final class RetriedRequest<T> {
                     String text = String.valueOf(failure.getMessage());
                     throw new IOException(
                             subject + ": "
-                                    + (text.contains("the call cannot be decoded")
+                                    + (Phrase.UNDECODABLE_CALL.isIn(text)
                                             ? "its leader runs an earlier release of Coracle; upgrade all hosts first"
                                             : text),
                             failure);
