@@ -48,6 +48,7 @@ class TaskHandoverTest {
 
     private volatile CompletableFuture<Note> response = new CompletableFuture<>();
     private Duration requestTimeout = Duration.ofSeconds(5);
+    private int electionTicks = 10;
     private HostClient client;
     private Entities<Booking> bookings;
 
@@ -68,6 +69,7 @@ class TaskHandoverTest {
                     id,
                     builder.id(id)
                             .members(members)
+                            .electionTicks(electionTicks)
                             .raftAddress(member.address())
                             .dataDirectory(directory.resolve("host-" + id))
                             .requestTimeout(requestTimeout)
@@ -113,6 +115,33 @@ class TaskHandoverTest {
         startTask("balance");
         assertRunsOnce("balance", client.balanceLeaders());
         assertRunsOnce("close", CompletableFuture.runAsync(hosts.get(startTask("close"))::close));
+    }
+
+    @Test
+    void aStoppingApplicationLetsATaskFinishOnlyIfAnotherHostIsRunning() throws Exception {
+        start(3, 3, LONG);
+        assertRunsOnce("stop", hosts.get(startTask("stop")).setApplicationRunning(false));
+
+        RaftHost last = hosts.get(startTask("stop-all"));
+        hosts.values().stream()
+                .filter(host -> host.id() != last.id())
+                .forEach(host -> host.setApplicationRunning(false).join());
+        assertThat(last.setApplicationRunning(false)).succeedsWithin(Await.TIMEOUT);
+        assertThat(CompletableFuture.runAsync(last::close)).succeedsWithin(Await.TIMEOUT);
+    }
+
+    @Test
+    void aStartingHostThatBecomesTheLeaderRunsNothing() throws Exception {
+        // The search for a successor gets half an election timeout, which must be enough on a slow machine.
+        electionTicks = 40;
+        start(3, 3, Duration.ofMillis(1));
+        long starting = startTask("pending") % 3 + 1;
+        hosts.get(starting).setApplicationRunning(false).join();
+
+        client.transferLeadership(SHARD, starting).join();
+
+        Await.until(() -> starts.size() > 1);
+        assertThat(starts).doesNotContain(starting);
     }
 
     @Test
