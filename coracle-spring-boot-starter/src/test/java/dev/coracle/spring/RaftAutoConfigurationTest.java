@@ -212,6 +212,7 @@ class RaftAutoConfigurationTest {
                 "storageObserver",
                 "requestObserver",
                 "listener",
+                "applicationRunning",
                 "publisher",
                 "backupEvery",
                 "backupDirectory",
