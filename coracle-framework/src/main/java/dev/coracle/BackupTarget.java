@@ -8,8 +8,9 @@ import java.util.List;
  * The storage for {@linkplain RaftBuilder#backupEvery scheduled backups}, such as a bucket of an object store. All
  * members of a cluster should use the same storage, and several clusters may share it.
  *
- * <p>A member makes one call at a time, on a background thread. Calls may block, but should have timeouts, because the
- * member starts no other backup until a call returns. A call that throws causes a warning, and is retried later.
+ * <p>Calls run on background threads and may block, but should have timeouts. Implementations must be thread-safe,
+ * because a member starts another backup if one has made no progress for an hour.
+ * A call that throws causes a warning, and is retried later.
  */
 public interface BackupTarget {
     /** The content of a backup, which is produced while it is written. */

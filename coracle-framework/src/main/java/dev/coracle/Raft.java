@@ -20,6 +20,7 @@ import dev.coracle.internal.membership.RemoveMemberTask;
 import dev.coracle.internal.membership.TransferLeadershipTask;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.PendingRequestTracker;
+import dev.coracle.internal.rpc.HungSnapshotCaptureDetector;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.status.SafeStopEvaluator;
 import dev.coracle.internal.verify.ClusterStateVerifier;
@@ -536,6 +537,9 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * takes a snapshot and blocks until it has been written, so it must not be called from a query or from the state
      * machine.
      *
+     * <p>The backup counts as the {@linkplain #lastBackup last backup} once the stream has been flushed. A
+     * {@linkplain RaftBuilder#backupEvery scheduled backup} counts only after it has been stored durably.
+     *
      * @param out the stream to write to, which is not closed
      * @throws IOException if writing to the stream fails
      * @throws StorageException if the snapshot cannot be read
@@ -581,7 +585,26 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     void startBackupSchedule() {
         engine().context()
                 .backupScheduler()
-                .ifPresent(scheduler -> scheduler.start(() -> await(read(machine -> true)), this::backup));
+                .ifPresent(scheduler -> scheduler.start(() -> await(read(machine -> true)), this::scheduledBackup));
+    }
+
+    /** Refuses while a member hangs in its snapshot code, which would otherwise hang one leader after another. */
+    private void scheduledBackup(OutputStream out) throws IOException, StorageException {
+        PendingRequestTracker requests = engine().requests();
+        RequestPromise<Optional<Member>> search = requests.newPromise();
+        Reply<Optional<Member>> reply = requests.newRequest(search, 0);
+        var unused = new HungSnapshotCaptureDetector(
+                        engine().context().caller(),
+                        0,
+                        requests.route()::schedule,
+                        Duration.ofSeconds(5).toNanos())
+                .find(members())
+                .thenAccept(reply::done);
+        Optional<Member> hanging = await(search);
+        if (hanging.isPresent()) {
+            throw new IOException(HungSnapshotCaptureDetector.describe(hanging.get()));
+        }
+        backup(out);
     }
 
     /**

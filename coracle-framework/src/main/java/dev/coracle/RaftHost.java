@@ -546,7 +546,16 @@ public final class RaftHost implements AutoCloseable {
                 .context()
                 .backupScheduler()
                 .ifPresent(scheduler ->
-                        scheduler.start(() -> !readCatalogue().groups().isEmpty(), this::backup));
+                        scheduler.start(() -> !readCatalogue().groups().isEmpty(), this::scheduledBackup));
+    }
+
+    /** Fetches the groups of stopped replicas from other hosts, because no other host takes scheduled backups. */
+    private void scheduledBackup(OutputStream out) throws IOException, StorageException {
+        if (host.replicas().slots().stream().anyMatch(replica -> replica.running() == null)) {
+            backupByClient(BackupGroupFilter.matching(group -> true), out);
+        } else {
+            backup(out);
+        }
     }
 
     private void requireNotStopped(GroupMetadata group) {

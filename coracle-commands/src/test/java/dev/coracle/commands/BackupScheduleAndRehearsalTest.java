@@ -23,9 +23,11 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -44,7 +46,7 @@ class BackupScheduleAndRehearsalTest {
     @TempDir
     private Path root;
 
-    private static final class Echo implements StateMachine<Long, Long> {
+    private static class Echo implements StateMachine<Long, Long> {
         @Override
         public Long apply(Long command) {
             return command;
@@ -153,6 +155,51 @@ class BackupScheduleAndRehearsalTest {
             awaitStatus(copy.raftAddress(), "is a rehearsal");
             assertThat(run("effects", "--release", "--at", copy.raftAddress())).startsWith("0 ");
             awaitStatus(copy.raftAddress(), "last backup: ");
+        }
+    }
+
+    @Test
+    void aHangingSnapshotDoesNotSpreadToTheNextLeader() throws Exception {
+        AtomicInteger snapshots = new AtomicInteger();
+        CompletableFuture<Boolean> resumed = new CompletableFuture<>();
+        Path backups = root.resolve("backups");
+        List<Raft<Long, Long, Echo>> members = new ArrayList<>();
+        try {
+            for (int i = 0; i < 3; i++) {
+                Echo machine = new Echo() {
+                    @Override
+                    public PinnedState snapshot() {
+                        if (Files.exists(backups)) {
+                            snapshots.incrementAndGet();
+                            resumed.join();
+                        }
+                        return super.snapshot();
+                    }
+                };
+                var builder = Raft.builder(machine, Codec.int64(), Codec.int64())
+                        .raftAddress("127.0.0.1:0")
+                        .inMemory()
+                        .backupEvery(Duration.ofSeconds(1))
+                        .backupDirectory(backups);
+                members.add((i == 0 ? builder : builder.join(members.get(0).raftAddress())).start());
+            }
+            Await.until(
+                    "three voters",
+                    () -> members.stream().allMatch(member -> member.status().isReady()));
+            Files.createDirectory(backups);
+            Await.until("the next leader's attempt", () -> {
+                var unused = members.get(1).propose(1L);
+                return snapshots.get() > 1
+                        || members.stream()
+                                .anyMatch(member ->
+                                        member.status().warnings().toString().contains("hangs while capturing"));
+            });
+            assertThat(snapshots).hasValue(1);
+            resumed.complete(true);
+            Await.until("a backup", () -> members.get(1).lastBackup().isPresent());
+        } finally {
+            resumed.complete(true);
+            members.forEach(Raft::close);
         }
     }
 

@@ -6,6 +6,7 @@ import dev.coracle.BackupTarget;
 import dev.coracle.ClusterClient;
 import dev.coracle.Codec;
 import dev.coracle.GroupType;
+import dev.coracle.HostClient;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.Raft;
@@ -30,6 +31,7 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -45,9 +47,18 @@ class BackupScheduleSimulationTest {
         PLACED_HOSTS
     }
 
-    private static final class Echo implements StateMachine<Long, Long> {
+    private final class Echo implements StateMachine<Long, Long> {
+        private final String address;
+
+        Echo(String address) {
+            this.address = address;
+        }
+
         @Override
         public Long apply(Long command) {
+            if (address.equals(failingAddress)) {
+                throw new IllegalStateException("this replica is broken");
+            }
             return command;
         }
 
@@ -63,6 +74,7 @@ class BackupScheduleSimulationTest {
     private SimulationEnvironment world;
     private CheckedBackupStorage storage;
     private Kind kind;
+    private String failingAddress = "";
     private ClusterClient client;
 
     static LongStream seeds() {
@@ -72,18 +84,57 @@ class BackupScheduleSimulationTest {
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
     void theClusterStoresOneBackupPerIntervalAndDeletesOnlyItsOwn(long seed) {
-        System.out.println("BackupScheduleSimulationTest: seed " + seed);
-        kind = Kind.values()[(int) (seed % 3)];
-        try (SimulationEnvironment environment = new SimulationEnvironment(seed)) {
-            world = environment;
-            storage = new CheckedBackupStorage(world);
-            IntStream.range(0, 3).forEach(host -> world.host(world.addHost()).synchronizeCalendar());
+        simulate(seed, Kind.values()[(int) (seed % 3)], () -> {
             startWithFullStorage();
             restartWithinAnInterval();
             stallTheStorage();
             injectFaults(new SplittableRandom(seed));
             wipeAndBootstrapAgain();
             rehearse();
+        });
+    }
+
+    @Test
+    void backupsResumeAfterACallThatNeverReturns() {
+        simulate(1, Kind.MEMBERS, () -> {
+            startAll();
+            awaitBackup();
+            storage.latency = Duration.ofDays(1);
+            world.run(INTERVAL.multipliedBy(2));
+            storage.latency = Duration.ZERO;
+            world.run(Duration.ofHours(1));
+            checkSchedule();
+        });
+    }
+
+    @Test
+    void backupsContinueWhileAReplicaOnTheLeaderIsStopped() {
+        simulate(1, Kind.HOSTS, () -> {
+            startAll();
+            awaitBackup();
+            failingAddress = world.address(leader());
+            var unused = HostClient.builder()
+                    .addresses(world.addresses())
+                    .open(world.bootClient().world())
+                    .client("echo/0", GroupType.of("echo", Echo::new, Codec.int64(), Codec.int64()))
+                    .propose(1L);
+            checkSchedule();
+            assertThat(client.status().join().get(leader()).groups().stopped()).isEqualTo(1);
+        });
+    }
+
+    private int leader() {
+        return (int) client.status().join().get(0).leader() - 1;
+    }
+
+    private void simulate(long seed, Kind clusterKind, Runnable steps) {
+        System.out.println("BackupScheduleSimulationTest: seed " + seed);
+        kind = clusterKind;
+        try (SimulationEnvironment environment = new SimulationEnvironment(seed)) {
+            world = environment;
+            storage = new CheckedBackupStorage(world);
+            IntStream.range(0, 3).forEach(host -> world.host(world.addHost()).synchronizeCalendar());
+            steps.run();
         }
     }
 
@@ -227,7 +278,7 @@ class BackupScheduleSimulationTest {
                 .toList();
         boolean isNew = !process.disk().exists(DATA.resolve("cluster"));
         if (kind == Kind.MEMBERS) {
-            RaftBuilder<?, ?, ?> builder = Raft.builder(new Echo(), Codec.int64(), Codec.int64());
+            RaftBuilder<?, ?, ?> builder = Raft.builder(new Echo(address), Codec.int64(), Codec.int64());
             (isNew ? builder.members(members) : builder)
                     .raftAddress(address)
                     .dataDirectory(DATA)
@@ -237,7 +288,8 @@ class BackupScheduleSimulationTest {
                     .backupTarget(target)
                     .start(process);
         } else {
-            GroupType<Long, Long, Echo> type = GroupType.of("echo", name -> new Echo(), Codec.int64(), Codec.int64());
+            GroupType<Long, Long, Echo> type =
+                    GroupType.of("echo", name -> new Echo(address), Codec.int64(), Codec.int64());
             RaftHostBuilder builder =
                     RaftHost.builder().shards("echo", kind == Kind.HOSTS ? type : type.replicas(3), 2);
             (isNew ? builder.members(members) : builder)

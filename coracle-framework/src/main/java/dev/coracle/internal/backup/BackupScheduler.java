@@ -10,6 +10,7 @@ import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.node.Clock;
 import dev.coracle.node.StorageException;
+import dev.coracle.raft.RawNode;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -27,7 +29,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Takes scheduled backups while this process leads the root group. Each attempt runs on its own thread, for which
- * neither requests nor the shutdown wait. At most one attempt runs at a time. Thread-safe.
+ * neither requests nor the shutdown wait. Attempts overlap only if one hangs. That one is not interrupted, because most
+ * blocked I/O ignores interrupts, and a slow upload may still succeed. Thread-safe.
  */
 public final class BackupScheduler {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
@@ -37,6 +40,9 @@ public final class BackupScheduler {
     private static final long MIN_STALL_NANOS = TimeUnit.SECONDS.toNanos(15);
     private static final long MAX_STALL_NANOS = TimeUnit.MINUTES.toNanos(10);
     private static final long MAX_CLOCK_SKEW_MILLIS = TimeUnit.MINUTES.toMillis(1);
+    private static final long MAX_FAILOVER_DELAY_NANOS = TimeUnit.MINUTES.toNanos(2);
+    private static final long HANG_NANOS = TimeUnit.HOURS.toNanos(1);
+    private static final int MAX_RUNNING = 4;
 
     /** How often the cluster may fail to produce a backup without a warning, as it does during elections and moves. */
     private static final int TOLERATED_FAILURES = 5;
@@ -57,14 +63,14 @@ public final class BackupScheduler {
     private final Clock clock;
     private final Executor threads;
 
-    private volatile boolean running;
-    private volatile long progressNanos;
+    private final AtomicInteger running = new AtomicInteger();
+    private final AtomicInteger failures = new AtomicInteger();
+    private volatile @Nullable Attempt latest;
     private volatile @Nullable String warning;
+    private volatile long retryNanos;
 
-    // The attempt owns these fields while it is running, and the timer owns them otherwise.
-    private @Nullable Instant newestTime;
-    private int failures;
-    private long retryNanos;
+    /** A stale value is harmless, because each attempt lists the target again. */
+    private volatile @Nullable Instant newestTime;
 
     public BackupScheduler(
             BackupTarget target,
@@ -103,8 +109,9 @@ public final class BackupScheduler {
             return;
         }
         timer.schedule(() -> poll(hasData, source), POLL_NANOS);
-        if (running) {
-            long idleNanos = nanoTime() - progressNanos;
+        Attempt previous = latest;
+        if (previous != null && !previous.ended) {
+            long idleNanos = nanoTime() - previous.progressNanos;
             long limitNanos = Math.max(MIN_STALL_NANOS, Math.min(interval.toNanos(), MAX_STALL_NANOS));
             if (idleNanos > limitNanos) {
                 warn(
@@ -112,18 +119,28 @@ public final class BackupScheduler {
                                 + " s; check the backup storage",
                         null);
             }
-        } else if (node.leader() != node.id()) {
+            if (idleNanos < HANG_NANOS || running.get() >= MAX_RUNNING) {
+                return;
+            }
+            latest = null;
+        }
+        long leader = node.leader();
+        if (leader != node.id()) {
             warning = null;
-            failures = 0;
+            failures.set(0);
+            if (leader != RawNode.NONE) {
+                // If a backup crashes that leader, let it restart before this member runs the same risk.
+                retryNanos = nanoTime() + Math.min(interval.toNanos() / 20, MAX_FAILOVER_DELAY_NANOS);
+            }
         } else if (nanoTime() - retryNanos >= 0 && isDue()) {
             Attempt attempt = new Attempt(hasData, source);
-            progressNanos = nanoTime();
-            running = true;
+            latest = attempt;
+            running.incrementAndGet();
             try {
                 threads.execute(attempt);
             } catch (OutOfMemoryError noThread) {
                 attempt.fail(noThread);
-                running = false;
+                attempt.end();
             }
         }
     }
@@ -154,6 +171,8 @@ public final class BackupScheduler {
         private final Source source;
         private volatile boolean clusterFailed;
         private volatile boolean complete;
+        private volatile boolean ended;
+        private volatile long progressNanos = nanoTime();
 
         Attempt(BooleanSupplier hasData, Source source) {
             this.hasData = hasData;
@@ -168,12 +187,17 @@ public final class BackupScheduler {
                     clusterFailed = false;
                     backUpIfDue();
                 }
-                failures = 0;
+                failures.set(0);
             } catch (Throwable e) {
                 fail(e);
             } finally {
-                running = false;
+                end();
             }
+        }
+
+        void end() {
+            running.decrementAndGet();
+            ended = true;
         }
 
         private void backUpIfDue() throws IOException {
@@ -192,9 +216,16 @@ public final class BackupScheduler {
                 warning = null;
                 return;
             }
-            existing.deleteTemporaryFiles();
             ScheduledBackupName name = existing.nextName(clock.timeMillis());
-            target.store(name.toString(), this::write);
+            try {
+                target.store(name.toString(), this::write);
+            } catch (IOException e) {
+                if (!clusterFailed) {
+                    // These files may be what fills the target.
+                    existing.deleteTemporaryFiles();
+                }
+                throw e;
+            }
             if (!complete) {
                 target.delete(name.toString());
                 throw new IOException("BackupTarget.store returned without having written the whole backup");
@@ -204,6 +235,7 @@ public final class BackupScheduler {
             LOG.info("stored the scheduled backup {}", name);
             try {
                 existing.deleteAllButNewest(keep - 1);
+                existing.deleteTemporaryFiles();
                 warning = null;
             } catch (IOException | RuntimeException e) {
                 warn("old backups cannot be deleted: " + ApplicationCodeInvoker.describe(e), e);
@@ -234,11 +266,11 @@ public final class BackupScheduler {
         }
 
         void fail(Throwable cause) {
-            long backoffNanos = TimeUnit.SECONDS.toNanos(1L << Math.min(failures++, 20));
+            long backoffNanos = TimeUnit.SECONDS.toNanos(1L << Math.min(failures.getAndIncrement(), 20));
             retryNanos = nanoTime() + Math.min(backoffNanos, Math.min(interval.toNanos(), MAX_BACKOFF_NANOS));
             String message =
                     "a scheduled backup failed, and will be retried: " + ApplicationCodeInvoker.describe(cause);
-            if (node.hasStopped() || (clusterFailed && failures <= TOLERATED_FAILURES)) {
+            if (node.hasStopped() || (clusterFailed && failures.get() <= TOLERATED_FAILURES)) {
                 LOG.debug(message, cause);
             } else {
                 warn(message, cause);

@@ -8,14 +8,17 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** The backups that one cluster's schedule had written to a target when this object was created. */
 final class ScheduledBackupListing {
     private final BackupTarget target;
     private final long clusterId;
     private final List<Integer> directories = new ArrayList<>();
+    private final Set<Integer> knownDirectories = new HashSet<>();
     private final List<String> names;
     private final List<ScheduledBackupName> oldestFirst;
 
@@ -30,6 +33,13 @@ final class ScheduledBackupListing {
             }
         });
         names = List.copyOf(target.list());
+        // Each backup of this cluster identifies further members, which may have been replaced since.
+        List<Integer> found = directories;
+        while (knownDirectories.addAll(found)) {
+            found = ownNames("").stream()
+                    .flatMap(name -> name.directories().stream())
+                    .toList();
+        }
         oldestFirst = ownNames("");
     }
 
@@ -37,7 +47,8 @@ final class ScheduledBackupListing {
         return names.stream()
                 .filter(name -> name.endsWith(suffix))
                 .flatMap(name -> ScheduledBackupName.parse(name.substring(0, name.length() - suffix.length())).stream())
-                .filter(name -> name.clusterId() == clusterId && !Collections.disjoint(name.directories(), directories))
+                .filter(name ->
+                        name.clusterId() == clusterId && !Collections.disjoint(name.directories(), knownDirectories))
                 .sorted(Comparator.comparingLong(ScheduledBackupName::sequence)
                         .thenComparing(ScheduledBackupName::time))
                 .toList();
@@ -55,7 +66,7 @@ final class ScheduledBackupListing {
                 directories.stream().limit(ScheduledBackupName.MAX_DIRECTORIES).toList());
     }
 
-    /** Deletes the temporary files that crashed leaders have left behind. */
+    /** Deletes the temporary files of earlier leaders. That aborts any backup that one of them is still writing. */
     void deleteTemporaryFiles() throws IOException {
         for (ScheduledBackupName name : ownNames(ScheduledBackupName.TEMPORARY_SUFFIX)) {
             target.delete(name + ScheduledBackupName.TEMPORARY_SUFFIX);

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import dev.coracle.BackupTarget;
+import dev.coracle.codec.Dialect;
+import dev.coracle.internal.base.GroupMemberIdentity;
+import dev.coracle.internal.state.MemberTable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -35,6 +38,21 @@ class ScheduledBackupFilesTest {
                         .ifPresent(parsed -> assertThat(parsed).hasToString(name));
             }
         }
+    }
+
+    @Test
+    void theBackupsOfReplacedMembersAreDeleted() throws IOException {
+        BackupTarget target = new DirectoryBackupTarget(directory, () -> -1, 0);
+        for (int member : List.of(1, 2, 3, 8)) {
+            target.store(nameBy(member), out -> {});
+        }
+        GroupMemberIdentity self = new GroupMemberIdentity(Dialect.NATIVE, 7, "", "", 4, 4);
+        new ScheduledBackupListing(target, self, MemberTable.EMPTY).deleteAllButNewest(1);
+        assertThat(target.list()).containsExactly(nameBy(3), nameBy(8));
+    }
+
+    private static String nameBy(int member) {
+        return new ScheduledBackupName(Instant.EPOCH, 7, member, List.of(member, member + 1)).toString();
     }
 
     @Test
