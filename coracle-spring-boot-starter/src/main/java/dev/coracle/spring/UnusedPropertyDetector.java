@@ -131,10 +131,7 @@ record UnusedPropertyDetector(
                     ? ""
                     : ": the starter runs no host. That needs coracle.host.enabled, and no RaftHost bean";
         }
-        if (setting.equals("taskHandoverTimeout")
-                && EntityGroupTypes.of(beans.getBeanProvider(EntityGroupTypes.class))
-                        .names()
-                        .isEmpty()) {
+        if (setting.equals("taskHandoverTimeout") && beans.getBeanNamesForType(EntityGroupTypes.class).length == 0) {
             return ": the host runs no EntityType bean";
         }
         return setting.equals("repair") && !parts.machine()

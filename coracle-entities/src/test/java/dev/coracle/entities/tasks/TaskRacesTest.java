@@ -24,6 +24,8 @@ import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.tasks.Booking.Pay;
+import dev.coracle.testsupport.Await;
+import dev.coracle.testsupport.Jvm;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -40,6 +42,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Drives one shard step by step through orders of events that the simulation rarely produces. By default, attempts fail. */
@@ -183,6 +186,48 @@ class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Env
             settle();
             isHandingOver = false;
             assertThat(changeLeader()).containsExactly("ann");
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void anExitCountsAsACrashAlthoughTheShutdownOutlastsTheTimeout() throws Exception {
+        Process child = new ProcessBuilder(Jvm.small().command(ExitingHandler.class))
+                .redirectErrorStream(true)
+                .start();
+        try {
+            assertThat(child.onExit()).succeedsWithin(Await.TIMEOUT);
+            assertThat(child.inputReader().lines()).contains("parked 0, suspended 1");
+        } finally {
+            child.destroyForcibly();
+        }
+    }
+
+    /** Exits in a task's third recorded start, and hands over in a shutdown hook, as Spring does. */
+    static final class ExitingHandler {
+        private ExitingHandler() {}
+
+        public static void main(String[] arguments) {
+            TaskRacesTest test = new TaskRacesTest();
+            test.start();
+            test.bookings.of("ann").call(new Pay(1)).join();
+            test.changeLeader();
+            test.changeLeader();
+            test.services.add(CHARGE, (cents, attempt) -> {
+                System.exit(1);
+                return null;
+            });
+            test.changeLeader();
+            Runtime.getRuntime().addShutdownHook(new Thread(() -> {
+                test.nanos += Duration.ofMinutes(1).toNanos();
+                test.isHandingOver = true;
+                test.settle();
+                test.isHandingOver = false;
+                test.changeLeader();
+                System.out.println("parked " + test.parked().size() + ", suspended "
+                        + test.admin.failingTasks("", 10).join().values().size());
+            }));
+            test.attempts.remove(0).run();
         }
     }
 

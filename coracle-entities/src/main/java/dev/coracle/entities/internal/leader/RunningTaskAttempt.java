@@ -109,13 +109,24 @@ final class RunningTaskAttempt<S, I> implements Runnable {
      * Returns the number of unfinished starts that the task's row should have. A planned handover takes this start back,
      * unless the handler itself has caused the handover, by calling {@code System.exit}.
      */
-    synchronized int unfinishedStarts(boolean isHandingOver) {
-        boolean counts = !isHandingOver
-                || (thread != null
-                        && Stream.of(thread.getStackTrace())
-                                .anyMatch(frame -> frame.getClassName().equals("java.lang.Runtime")
-                                        && frame.getMethodName().equals("exit")));
-        return task.unfinishedStarts() + (counts ? 1 : 0);
+    int unfinishedStarts(boolean isHandingOver) {
+        return task.unfinishedStarts() + (!isHandingOver || isExiting() ? 1 : 0);
+    }
+
+    /** Fails this attempt, unless its handler is exiting the JVM. That must count as a crash, however long it takes. */
+    void onTimeout() {
+        if (isExiting()) {
+            deadlineNanos = environment.nanoTime() + type.timeout().toNanos();
+        } else {
+            abandon("the attempt timed out after " + type.timeout().toMillis() + " ms");
+        }
+    }
+
+    private synchronized boolean isExiting() {
+        return thread != null
+                && Stream.of(thread.getStackTrace())
+                        .anyMatch(frame -> frame.getClassName().equals("java.lang.Runtime")
+                                && frame.getMethodName().equals("exit"));
     }
 
     void start() {

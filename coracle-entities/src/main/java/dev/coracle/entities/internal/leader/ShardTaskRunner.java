@@ -194,8 +194,7 @@ public final class ShardTaskRunner {
                 unwritten.add(attempt);
             }
             if (attempt.hasStarted && attempt.deadlineNanos - nowNanos <= 0) {
-                attempt.abandon(
-                        "the attempt timed out after " + attempt.type.timeout().toMillis() + " ms");
+                attempt.onTimeout();
             }
             if (attempt.outcome() == null) {
                 if (attempt.hasStarted) {
