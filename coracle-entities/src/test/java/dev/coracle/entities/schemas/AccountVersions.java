@@ -169,6 +169,93 @@ interface AccountVersions {
         EntityType<Account> TYPE = BARE.migrate(Euros.Account.class, old -> new Account(old.euros * 100));
     }
 
+    interface EuroCheque {
+        sealed interface Payment {}
+
+        record Cheque(long euros) implements Payment {}
+
+        record Account(Payment payment) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        EntityType<Account> BARE = EntityType.of("accounts", Account.class, Request.class);
+    }
+
+    interface CentCheque {
+        sealed interface Payment {}
+
+        record Cheque(long cents) implements Payment {}
+
+        record Account(Payment payment) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        EntityType<Account> BARE = EntityType.of("accounts", Account.class, Request.class);
+    }
+
+    interface NoCheque {
+        sealed interface Payment {}
+
+        record Cash(long cents) implements Payment {}
+
+        record Account(Payment payment) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        EntityType<Account> TYPE = EntityType.of("accounts", Account.class, Request.class)
+                .migrate(CentCheque.Cheque.class, Payment.class, old -> new Cash(old.cents));
+    }
+
+    interface Pair {
+        record Account(Wide.Account first, Small.Account second) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        EntityType<Account> BARE = EntityType.of("accounts", Account.class, Request.class);
+    }
+
+    interface LimitedPair {
+        record Account(Limited.Account first, Boxed.Account second) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        EntityType<Account> BARE = EntityType.of("accounts", Account.class, Request.class);
+    }
+
+    interface Uniform {
+        record Account(long opened, long visits, Cents.Account cash, Cents.Account credit) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        EntityType<Account> TYPE = EntityType.of("accounts", Account.class, Request.class)
+                .migrate(Euros.Account.class, Cents.Account.class, old -> new Cents.Account(old.euros * 100));
+    }
+
+    interface Mixed {
+        record Account(String opened, Long visits, Cents.Account cash, Limited.Account credit) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        EntityType<Account> TYPE = EntityType.of("accounts", Account.class, Request.class)
+                .migrate(Euros.Account.class, Cents.Account.class, old -> new Cents.Account(old.euros * 100))
+                .migrate(Long.class, String.class, day -> "day " + day)
+                .migrate(Cents.Account.class, Limited.Account.class, old -> new Limited.Account(old.cents, 1000));
+    }
+
     interface ThreePots {
         enum Pot {
             CASH,

@@ -12,13 +12,17 @@ import dev.coracle.entities.EntityType;
 import dev.coracle.entities.TestEntities;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.SchemaTaggedValue;
+import dev.coracle.entities.internal.local.TestShardBatchContext;
 import dev.coracle.entities.schemas.AccountVersions.Cents;
 import dev.coracle.entities.schemas.AccountVersions.Euros;
 import dev.coracle.entities.schemas.AccountVersions.Held;
 import dev.coracle.entities.schemas.AccountVersions.Named;
+import dev.coracle.entities.schemas.AccountVersions.Wide;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -83,6 +87,51 @@ class EventConversionTest {
         deploy(Euros.BARE, 10);
         deploy(Cents.TYPE, 10);
         assertThat(published(topic(Cents.Account.class))).containsExactly(new Cents.Account(500));
+    }
+
+    @Test
+    void aFunctionForARecordThatOnlyEventsHaveWaitsForLevel10() {
+        var converting = Named.BARE.migrate(
+                Euros.Account.class, Cents.Account.class, old -> new Cents.Account(old.euros() * 100));
+        shard.directory.topics = List.of(topic(Euros.Account.class));
+        shard.deploy(Named.BARE);
+        shard.directory.topics = List.of(topic(Cents.Account.class));
+        assertThat(shard.tryDeploy(converting)).contains("require --level 10");
+    }
+
+    @Test
+    void anAssumedRenameIsNotRedirectedToAnotherField() {
+        deploy(Euros.BARE, 10).call(new Euros.Put(new Euros.Account(5))).join();
+        deploy(Wide.BARE, 10);
+        shard.admin().migrate(progress -> {}).join();
+        deploy(Cents.BARE.droppedField(Cents.Account.class, "amount"), 10);
+        assertThatThrownBy(() -> published(topic(Cents.Account.class)))
+                .hasMessageContaining("has replaced the field euros");
+    }
+
+    @Test
+    void anIdleShardPollsForLevel10() {
+        deploy(Euros.BARE, 9);
+        assertThat(wakeUpsOfIdleLeader()).containsExactly(Instant.ofEpochSecond(1));
+        deploy(Euros.BARE, 10);
+        assertThat(wakeUpsOfIdleLeader()).isEmpty();
+    }
+
+    private List<Instant> wakeUpsOfIdleLeader() {
+        List<Instant> times = new ArrayList<>();
+        var turn = new TestShardBatchContext(new ArrayDeque<>(), Instant.EPOCH, 0) {
+            @Override
+            public int requiredLevel() {
+                return shard.level;
+            }
+
+            @Override
+            public void wakeAt(Instant time) {
+                times.add(time);
+            }
+        };
+        assertThat(shard.machine.decide(turn)).isEmpty();
+        return times;
     }
 
     @Test

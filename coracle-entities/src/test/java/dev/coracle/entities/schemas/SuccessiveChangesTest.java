@@ -15,15 +15,22 @@ import dev.coracle.entities.internal.rows.RowStore;
 import dev.coracle.entities.internal.shard.ShardAccess;
 import dev.coracle.entities.schemas.AccountVersions.Available;
 import dev.coracle.entities.schemas.AccountVersions.Boxed;
+import dev.coracle.entities.schemas.AccountVersions.CentCheque;
 import dev.coracle.entities.schemas.AccountVersions.Cents;
 import dev.coracle.entities.schemas.AccountVersions.Decimal;
+import dev.coracle.entities.schemas.AccountVersions.EuroCheque;
 import dev.coracle.entities.schemas.AccountVersions.Euros;
 import dev.coracle.entities.schemas.AccountVersions.Held;
 import dev.coracle.entities.schemas.AccountVersions.Limited;
+import dev.coracle.entities.schemas.AccountVersions.LimitedPair;
+import dev.coracle.entities.schemas.AccountVersions.Mixed;
 import dev.coracle.entities.schemas.AccountVersions.Named;
+import dev.coracle.entities.schemas.AccountVersions.NoCheque;
+import dev.coracle.entities.schemas.AccountVersions.Pair;
 import dev.coracle.entities.schemas.AccountVersions.Small;
 import dev.coracle.entities.schemas.AccountVersions.ThreePots;
 import dev.coracle.entities.schemas.AccountVersions.TwoPots;
+import dev.coracle.entities.schemas.AccountVersions.Uniform;
 import dev.coracle.entities.schemas.AccountVersions.Wide;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -131,6 +138,64 @@ class SuccessiveChangesTest {
     }
 
     @Test
+    void classesWithTheSameNameKeepTheirOwnDefaults() {
+        deploy(Pair.BARE)
+                .call(new Pair.Put(new Pair.Account(new Wide.Account(5), new Small.Account(3))))
+                .join();
+        EntityRef<LimitedPair.Account> account = deploy(LimitedPair.BARE);
+        migrate();
+        assertThat(account.find().join())
+                .contains(new LimitedPair.Account(new Limited.Account(5, 0), new Boxed.Account(3, null)));
+    }
+
+    @Test
+    void aSubtypeCanBeRemovedAfterAFunction() {
+        deploy(EuroCheque.BARE)
+                .call(new EuroCheque.Put(new EuroCheque.Account(new EuroCheque.Cheque(5))))
+                .join();
+        shard.deploy(withChequesInCents(CentCheque.BARE))
+                .of("b")
+                .call(new CentCheque.Put(new CentCheque.Account(new CentCheque.Cheque(7))))
+                .join();
+        var accounts = shard.deploy(withChequesInCents(NoCheque.TYPE));
+        migrate();
+        assertThat(accounts.list("", 9).join().values())
+                .extracting(NoCheque.Account::payment)
+                .containsExactly(new NoCheque.Cash(500), new NoCheque.Cash(7));
+    }
+
+    private static <S> EntityType<S> withChequesInCents(EntityType<S> type) {
+        return type.migrate(
+                EuroCheque.Cheque.class, CentCheque.Cheque.class, old -> new CentCheque.Cheque(old.euros() * 100));
+    }
+
+    @Test
+    void aRemovedSubtypeStillNeedsItsDeclarations() {
+        deploy(EuroCheque.BARE)
+                .call(new EuroCheque.Put(new EuroCheque.Account(new EuroCheque.Cheque(5))))
+                .join();
+        deploy(CentCheque.BARE.droppedField(CentCheque.Cheque.class, "euros"));
+        assertThat(shard.tryDeploy(NoCheque.TYPE)).contains("Cheque.euros was deleted");
+        assertThat(deploy(NoCheque.TYPE.droppedField(CentCheque.Cheque.class, "euros"))
+                        .find()
+                        .join())
+                .contains(new NoCheque.Account(new NoCheque.Cash(0)));
+    }
+
+    @Test
+    void aFunctionForSomeFieldsOfATypeDoesNotBlockLaterReleases() {
+        Cents.Account money = new Cents.Account(5);
+        deploy(Uniform.TYPE)
+                .call(new Uniform.Put(new Uniform.Account(2, 3, money, money)))
+                .join();
+        deploy(Mixed.TYPE);
+        assertThat(deploy(Mixed.TYPE.tables(Table.of("later", Long.class, Long.class)))
+                        .find()
+                        .join())
+                .contains(new Mixed.Account("day 2", 3L, money, new Limited.Account(5, 1000)));
+    }
+
+    @Test
     void aDroppedFieldDoesNotComeBackAsARename() {
         deploy(Named.BARE);
         deploy(Cents.BARE.droppedField(Cents.Account.class, "name"));
@@ -157,6 +222,23 @@ class SuccessiveChangesTest {
         assertThat(shard.tryDeploy(texts)).contains("was deleted");
         deploy(texts.migrate(Integer.class, Long.class, euros -> euros * 100L));
         assertThat(new String(shard.exportFile(), UTF_8)).contains("{\"amount\":3}", "\"500 cents\"");
+    }
+
+    @Test
+    void aTableWithNarrowerNumbersNeedsItsOwnFunction() throws IOException {
+        deploy(Small.BARE.tables(
+                Table.of("prices", Long.class, Long.class), Table.of("stock", Long.class, Integer.class)));
+        shard.importFile("""
+    {"kind":"state","key":"a","state":{"amount":1}}
+    {"kind":"row","key":"a","table":"prices","rowKey":1,"value":5}
+    {"kind":"row","key":"a","table":"stock","rowKey":1,"value":3}
+    """.getBytes(UTF_8));
+        EntityType<Small.Account> texts = Small.BARE
+                .tables(Table.of("prices", Long.class, String.class), Table.of("stock", Long.class, String.class))
+                .migrate(Long.class, String.class, cents -> cents + " cents");
+        assertThat(shard.tryDeploy(texts)).contains(".migrate(Integer.class, String.class");
+        deploy(texts.migrate(Integer.class, String.class, count -> count + " pieces"));
+        assertThat(new String(shard.exportFile(), UTF_8)).contains("5 cents", "3 pieces");
     }
 
     @Test

@@ -32,7 +32,6 @@ public final class ConversionConsistencyCheck {
             SchemaToSchemaValueConverter fromPrevious,
             SchemaToSchemaValueConverter direct,
             BiPredicate<SchemaTypeNode, SchemaTypeNode> hasFunctionBetween) {
-
         this.fromPrevious = fromPrevious;
         this.direct = direct;
         this.hasFunctionBetween = hasFunctionBetween;
@@ -69,7 +68,7 @@ public final class ConversionConsistencyCheck {
         Route actual = direct.routeOf(stored, current);
         Route expected = fromPrevious.routeOf(previous, twin);
         boolean hasSameFunctions = actual.functions().equals(expected.functions());
-        if (hasFunctionBetween.test(stored, previous)) {
+        if (hasFunctionBetween.test(stored, previous) && !isFunctionElsewhere(stored, previous)) {
             if (hasSameFunctions) {
                 problems.add("The function between " + stored.describe() + " and " + previous.describe()
                         + " was deleted, but stored values may still need it. Restore its migrate declaration");
@@ -84,6 +83,18 @@ public final class ConversionConsistencyCheck {
             problems.add("The stored " + stored.describe() + " would not pass the same functions as "
                     + previous.describe() + ". " + DeclarationAdvice.directFunction(stored, current));
         }
+    }
+
+    /** A shard records functions by a type's simple name, so a recorded function may concern another field. */
+    private boolean isFunctionElsewhere(SchemaTypeNode stored, SchemaTypeNode previous) {
+        if (stored.isScalar() && previous.isScalar()) {
+            // No function can convert between a primitive and its wrapper.
+            return NumberConversion.widens(stored, previous) && NumberConversion.widens(previous, stored);
+        }
+        return direct.hasSeveralRoutes(stored.name)
+                && stored.hasFunctions()
+                && stored.migratedFrom.equals(previous.migratedFrom)
+                && (!stored.hasAmbiguousSignature() || stored.hasSameStructure(previous));
     }
 
     /** Continues with a nested class that a function's input shares with the later versions of its record. */
@@ -111,6 +122,10 @@ public final class ConversionConsistencyCheck {
         SchemaTypeNode stored = toPrevious.writer;
         String place = stored.name + "." + field.name();
         Field middle = toPrevious.routeOf(stored, toPrevious.reader).targets().get(field.name());
+        SchemaTypeNode input = direct.removedSubtypes.get(field.type());
+        if (middle != null && input != null && input.equals(fromPrevious.removedSubtypes.get(middle.type()))) {
+            compare(field.type(), middle.type(), input, input);
+        }
         Field expected = middle == null ? null : second.targets().get(middle.name());
         Field actual = route.targets().get(field.name());
         if (middle != null

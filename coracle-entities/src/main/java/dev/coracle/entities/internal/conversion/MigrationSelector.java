@@ -79,7 +79,9 @@ final class MigrationSelector {
         if (!exact.isEmpty()) {
             return new Selection(exact.get(0), true);
         }
-        if (recorded.isEmpty() && from.hasFunctions() && !to.hasFunctionUnknownTo(from) && from.isDescribedBy(to, to)) {
+        boolean listsAllFunctions =
+                !to.hasFunctionUnknownTo(from) && from.migratedFrom.size() >= to.migratedFrom.size();
+        if (recorded.isEmpty() && from.hasFunctions() && listsAllFunctions && from.isDescribedBy(to, to)) {
             // Only nested classes have changed since the value was written.
             return Selection.NONE;
         }

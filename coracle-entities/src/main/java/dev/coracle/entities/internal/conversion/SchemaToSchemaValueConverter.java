@@ -98,6 +98,9 @@ public final class SchemaToSchemaValueConverter {
     final SchemaTypeNode reader;
     final Mode mode;
 
+    /** Maps each written subtype that the reader no longer permits to the input of the function that converts it. */
+    final Map<SchemaTypeNode, SchemaTypeNode> removedSubtypes = new HashMap<>();
+
     private final ConversionFacts facts;
     private final Map<List<SchemaTypeNode>, List<ValueMigration>> paths = new HashMap<>();
     private final Map<List<SchemaTypeNode>, Map<String, Field>> targets = new HashMap<>();
@@ -145,6 +148,18 @@ public final class SchemaToSchemaValueConverter {
         List<ValueMigration> path = paths.getOrDefault(List.of(from, to), List.of());
         SchemaTypeNode input = path.isEmpty() ? to : path.get(0).input();
         return new Route(path, input, targets.getOrDefault(List.of(from, input), Map.of()));
+    }
+
+    /** Returns true if several written types have this name, or if one is converted to several types. */
+    boolean hasSeveralRoutes(String typeName) {
+        return steps.keySet().stream()
+                        .filter(pair -> pair.get(0).name.equals(typeName))
+                        .count()
+                > 1;
+    }
+
+    public boolean convertsRemovedSubtype() {
+        return !removedSubtypes.isEmpty();
     }
 
     public boolean hasFunctionFor(SchemaTypeNode result) {
@@ -338,9 +353,11 @@ public final class SchemaToSchemaValueConverter {
     /** Returns the value of a field that the written type lacks: the default of the type with which it was added. */
     private Step addedField(SchemaTypeNode from, Field target) {
         SchemaTypeNode type = target.type();
-        String place = from.name + "." + target.name();
+        int namesake = writer.typesNamed(from.name).indexOf(from);
+        String prefix = from.name + (namesake > 0 ? "#" + namesake : "") + ".";
+        String place = prefix + target.name();
         String original = Stream.concat(Stream.of(target.name()), target.formerNames().stream())
-                .map(name -> facts.addedFields().get(from.name + "." + name))
+                .map(name -> facts.addedFields().get(prefix + name))
                 .filter(Objects::nonNull)
                 .findFirst()
                 .orElse("");
@@ -498,6 +515,7 @@ public final class SchemaToSchemaValueConverter {
     private Step removedOption(Field source, SchemaTypeNode from, SchemaTypeNode to) {
         for (ValueMigration migration : migrations) {
             if (migration.source().type.name.equals(source.name()) && migration.produces(to)) {
+                removedSubtypes.put(source.type(), migration.input());
                 Step toInput = step(source.type(), migration.input(), null, source.name());
                 return applying(source.type(), toInput, List.of(migration));
             }

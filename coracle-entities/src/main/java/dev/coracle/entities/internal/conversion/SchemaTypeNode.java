@@ -98,6 +98,13 @@ public final class SchemaTypeNode {
         return SchemaSerializer.indexesOf(this).keySet();
     }
 
+    /** Returns the reachable types with a simple name, such as {@code Order.Line} and {@code Invoice.Line}. */
+    public List<SchemaTypeNode> typesNamed(String simpleName) {
+        return reachableTypes().stream()
+                .filter(type -> type.name.equals(simpleName))
+                .toList();
+    }
+
     SchemaTypeNode withoutOptional() {
         return kind.equals(OPTIONAL) ? fields.get(0).type : this;
     }
@@ -109,6 +116,10 @@ public final class SchemaTypeNode {
                 : presentFields().stream()
                         .map(field -> isChoice() ? field.name : field.type + " " + field.name)
                         .collect(Collectors.joining(", ", name + "(", ")"));
+    }
+
+    public boolean drops(String fieldName) {
+        return droppedFields.contains(fieldName);
     }
 
     public boolean hasFunctions() {

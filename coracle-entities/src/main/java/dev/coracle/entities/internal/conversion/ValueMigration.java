@@ -70,6 +70,11 @@ public record ValueMigration(
                                 field.name().equals(name) || field.formerNames().contains(name));
     }
 
+    /** Returns true if this function can convert a subtype that a sealed interface no longer permits. */
+    public boolean isForRemovedSubtype() {
+        return target.type.kind.equals(SchemaTypeNode.SEALED) && !input.kind.equals(SchemaTypeNode.SEALED);
+    }
+
     public boolean produces(SchemaTypeNode type) {
         return target.type.name.equals(type.name) && target.type.hasSameStructure(type);
     }

@@ -187,14 +187,26 @@ public final class RecordedSchemas {
                         history.versions().contains(own.id)));
     }
 
-    /** Returns true if the running version is new to the shard, and adds a function for a type in the given schema. */
+    /**
+     * Returns true if the running version is new to the shard, and adds a function for a type in an event's schema. If
+     * no stored value has that type, the history cannot show that the function is older, so it counts as added.
+     */
     boolean addsFunctionFor(ValueSchema schema) {
-        return !history.versions().contains(own.id)
+        return !isEmpty()
+                && !history.versions().contains(own.id)
                 && schema.type.reachableTypes().stream()
                         .filter(SchemaTypeNode::hasFunctions)
-                        .anyMatch(type -> history.entries().stream()
-                                .map(entry -> historyOf(entry.role()))
-                                .anyMatch(role -> role != null && role.addsFunctionFor(type)));
+                        .anyMatch(type -> !isStored(type)
+                                || history.entries().stream()
+                                        .map(entry -> historyOf(entry.role()))
+                                        .anyMatch(role -> role != null && role.addsFunctionFor(type)));
+    }
+
+    private boolean isStored(SchemaTypeNode type) {
+        return own.roles(this::storedName).stream()
+                .filter(SchemaVersion.Role::isStored)
+                .flatMap(role -> role.schema().type.typesNamed(type.name).stream())
+                .anyMatch(type::hasSameStructure);
     }
 
     private long ownSchemaId(String role, VersionedCodec codec) {

@@ -115,13 +115,16 @@ final class RoleHistory {
             functions.putAll(notes.functions);
         }
         // A version's functions are only for the schemas that existed when that version first led the shard.
-        boolean needsNoFunction = hasLedBefore && entry.isLive() && !isNewSchema && notes.hasPassedFunctionsOf(own);
+        // Removing a subtype starts no generation, because a value's own name shows whether it needs that function.
+        boolean hasPassedFunctions = hasLedBefore && entry.isLive() && !isNewSchema && notes.hasPassedFunctionsOf(own);
         return codec.conversionFrom(
                 schemas.apply(entry),
                 readMode,
                 new ConversionFacts(
                         functions, notes.addedFields, ownId == 0 ? Set.of() : own.typesReplacedBy(notes.generation)),
-                needsNoFunction ? List.of() : codec.functionsFor(entry, schemas.apply(entry)));
+                codec.functionsFor(entry, schemas.apply(entry)).stream()
+                        .filter(function -> !hasPassedFunctions || function.isForRemovedSubtype())
+                        .toList());
     }
 
     /**
@@ -173,6 +176,7 @@ final class RoleHistory {
         for (String needed : entry.declarations()) {
             String type = needed.replaceFirst("\\..*", "");
             if (satisfied.contains(type)
+                    && !conversion.assumedRenames.containsKey(needed)
                     && (isChecked
                             || conversion.exactInputs.contains(type)
                             || !conversion.functions.containsKey(type))) {
@@ -215,12 +219,15 @@ final class RoleHistory {
         return previous != null && conversionOf(previous).hasFunctionFor(type);
     }
 
+    boolean isPrevious(Entry entry) {
+        return entry.equals(previous);
+    }
+
     /** Returns the notes to record for the running version's schema. */
     List<String> ownNotes() {
         SchemaNotes notes = new SchemaNotes(isNewSchema ? List.of() : own.encode());
         notes.generation = ownGeneration;
         notes.unknownFields.clear();
-
         return notes.encode();
     }
 
@@ -245,7 +252,6 @@ final class RoleHistory {
             notes.unknownFields.addAll(conversion.unknownFields);
             notes.functions.putAll(conversion.functions);
             if (conversion.problems.isEmpty()) {
-
                 notes.addedFields.putAll(conversion.addedFields);
                 notes.renames.addAll(conversion.assumedRenames.values());
             }

@@ -87,6 +87,11 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
             problems.add("The class of the " + entry.role() + " has changed. Add a table with another name");
         } else {
             problems.addAll(conversion.problems);
+            if (table != null && usesFunctionOfAnotherTable(entry, conversion)) {
+                problems.add("The " + entry.role() + " would pass the function of another table. Add .migrate("
+                        + recorded.schemaOf(entry).type + ".class, "
+                        + Objects.requireNonNull(recorded.codecOf(entry.role())).schema.type + ".class, old -> ...)");
+            }
             // A new field in the position of a missing one is normally assumed to be a rename. Report a problem instead
             // if the old field is missing because of a rollback, since the two fields are then unrelated.
             new SchemaNotes(entry.notes())
@@ -100,6 +105,21 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
         RoleHistory role = recorded.historyOf(entry.role());
         problems.addAll(role == null ? deletedDeclarations(entry, used) : role.inconsistenciesOf(entry, used));
         return problems;
+    }
+
+    /** Returns true if a table's numbers fit a function only when widened, and another table has exactly its input. */
+    private boolean usesFunctionOfAnotherTable(Entry rows, SchemaToSchemaValueConverter conversion) {
+        return recorded.schemaOf(rows).type.isScalar()
+                && Objects.requireNonNull(recorded.historyOf(rows.role())).isPrevious(rows)
+                && conversion.exactInputs.isEmpty()
+                && recorded.history.entries().stream()
+                        .filter(other -> other.role().startsWith(SchemaHistory.ROW)
+                                && !other.role().equals(rows.role()))
+                        .map(recorded::conversionOf)
+                        .filter(Objects::nonNull)
+                        .anyMatch(other -> other.exactInputs.stream()
+                                .map(other.functions::get)
+                                .anyMatch(conversion.functions::containsValue));
     }
 
     static List<String> deletedDeclarations(Entry entry, Set<String> used) {

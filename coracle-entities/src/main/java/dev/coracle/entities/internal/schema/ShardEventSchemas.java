@@ -84,6 +84,11 @@ public final class ShardEventSchemas {
                         || !stored.history.topics().isEmpty());
     }
 
+    /** Returns true if the leader has schemas to record as soon as the cluster's level allows it. */
+    public boolean awaitsLevel() {
+        return !usesTags && !topics.isEmpty();
+    }
+
     /** Returns false if the leader must first log {@link #rowsToRecord}. */
     public boolean isRecorded() {
         if (usesTags && !isRecorded) {

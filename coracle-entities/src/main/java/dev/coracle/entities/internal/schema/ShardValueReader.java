@@ -143,6 +143,7 @@ public final class ShardValueReader {
         SchemaNotes wanted = new SchemaNotes(caller.entry.notes());
         Set<String> types = wanted.typesReplacedBy(written.generation);
         boolean hasPassed = written.hasPassedFunctionsOf(wanted)
+                && !writer.conversion.convertsRemovedSubtype()
                 && writer.conversion.functions.keySet().equals(caller.conversion.functions.keySet());
         return types.isEmpty() && !hasPassed
                 ? Optional.empty()

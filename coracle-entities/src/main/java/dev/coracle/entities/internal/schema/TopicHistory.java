@@ -65,16 +65,26 @@ final class TopicHistory {
         declared.addAll(history.restoredNamesOf(entry));
         List<String> refusals = new ArrayList<>(history.deletedDeclarationsOf(entry, declared, false));
         for (ReplacedField rename : new SchemaNotes(entry.notes()).renames) {
-            boolean stillExists = codec.schema.type.reachableTypes().stream()
-                    .anyMatch(type -> type.name.equals(rename.type()) && type.field(rename.name()) != null);
-            if (stillExists
-                    && !conversion.assumedRenames.containsValue(rename)
+            if (!keepsAssumption(rename, conversion)
                     && !conversion.declarations.contains(rename.formerType())
                     && !conversion.declarations.contains(rename.formerType() + "." + rename.formerName())) {
                 refusals.add(rename.refusal());
             }
         }
         return refusals;
+    }
+
+    /** Returns true if a field whose rename was assumed still reaches the field that has its later name or data. */
+    private boolean keepsAssumption(ReplacedField earlier, SchemaToSchemaValueConverter conversion) {
+        ReplacedField current = conversion.assumedRenames.get(earlier.formerType() + "." + earlier.formerName());
+        return earlier.equals(current)
+                || codec.schema.type.typesNamed(current == null ? earlier.type() : current.type()).stream()
+                        .allMatch(type -> !type.drops(earlier.name())
+                                && type.fields.stream()
+                                        .filter(field -> field.name().equals(earlier.name())
+                                                || field.formerNames().contains(earlier.name()))
+                                        .allMatch(field ->
+                                                current != null && field.name().equals(current.name())));
     }
 
     /** Returns the entries to record. The running version's schema comes last. */
