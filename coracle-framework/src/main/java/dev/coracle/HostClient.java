@@ -464,7 +464,8 @@ public final class HostClient implements AutoCloseable {
 
     /**
      * Pauses automatic rebalancing, so that the hosts neither start nor revert replica moves until {@link #resumeMoves}
-     * is called. Moves in progress continue, and groups with too few replicas still get new ones.
+     * is called. Moves in progress continue, and groups with too few replicas still get new ones. The
+     * {@linkplain RaftHostBuilder#removeLostAfter automatic removal} of hosts is suspended too.
      *
      * @return a future that completes when rebalancing is paused, or fails with an {@link IOException} that gives the
      *     reason

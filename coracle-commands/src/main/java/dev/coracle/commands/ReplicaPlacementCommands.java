@@ -116,7 +116,7 @@ final class ReplicaPlacementCommands {
 
     @Command(
             name = "pause-moves",
-            description = "Pauses new automatic moves, except those that replace missing replicas.")
+            description = "Pauses automatic moves and host removal. Missing replicas are still replaced.")
     static final class Pause extends GroupAdminCommands.Operation {
         @Override
         int run(HostClient hosts, PrintWriter out) {

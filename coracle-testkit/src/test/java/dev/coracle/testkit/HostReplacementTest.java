@@ -225,6 +225,46 @@ class HostReplacementTest {
     }
 
     @Test
+    void automaticRemovalContinuesIfOnlyTheReplacementHasCapacity() {
+        settings = builder -> builder.removeLostAfter(Duration.ofSeconds(2), 3);
+        found(5, 1);
+        HostedGroupTracker<?, ?> group = cluster.group("carts/0");
+        int[] spares = all().filter(host -> group.node(host) == null).toArray();
+        fillDisk(spares[0]);
+        processes.crash(all().filter(host -> group.node(host) != null && host != cluster.leader())
+                .findFirst()
+                .orElseThrow());
+        processes.run(Duration.ofSeconds(1));
+        processes.crash(spares[1]);
+        int joiner = processes.addHost();
+        join(joiner);
+
+        until(() -> isReady(joiner) && group.unremovedVoters().contains(group.id(joiner)));
+        assertThat(cluster.members(joiner)).hasSize(4);
+        assertAllServe();
+    }
+
+    @Test
+    void automaticRemovalSurvivesTheLossOfEachDataCenterInTurn() {
+        settings = builder -> builder.removeLostAfter(Duration.ofSeconds(1), 3);
+        found(5, 2);
+
+        for (List<Integer> zone : List.of(List.of(0, 3), List.of(1, 4))) {
+            zone.forEach(processes::crash);
+            until(() -> cluster.members(2).size() == 3);
+            assertAllServe();
+            until(() -> {
+                zone.stream().filter(host -> !processes.isUp(host)).forEach(this::join);
+                return cluster.members(2).size() == 5;
+            });
+            until(() ->
+                    all().allMatch(this::isReady) && client.placement().join().isSettled());
+        }
+
+        assertAllServe();
+    }
+
+    @Test
     void automaticRemovalKeepsANeededHostWhoseAddressWasTakenOver() {
         settings = builder -> builder.removeLostAfter(Duration.ofSeconds(1), 3);
         replicas = 2;

@@ -14,6 +14,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -54,6 +55,7 @@ public final class PlacementPlanner {
     private final List<Rearrange.Step> steps = new ArrayList<>();
     private final List<String> obstacles = new ArrayList<>();
     private final Map<String, String> reasons = new HashMap<>();
+    private final Set<String> awaitingNewHost = new HashSet<>();
     private boolean lacksHeap;
 
     /**
@@ -435,8 +437,12 @@ public final class PlacementPlanner {
                     : Optional.empty();
             if (target.isEmpty()
                     && hasLeader
-                    && hosts.containsAll(state.hosts())
-                    && hostInfo.members().stream().anyMatch(this::awaitsPromotion)) {
+                    && hostInfo.members().stream().anyMatch(this::awaitsPromotion)
+                    && state.hosts().stream()
+                            .allMatch(host -> hosts.contains(host) || refusalOf(group, host) != null)) {
+                awaitingNewHost.add(group.name());
+            }
+            if (awaitingNewHost.contains(group.name()) && hosts.containsAll(state.hosts())) {
                 if (!obstacles.contains(AWAITS_NEW_HOST)) {
                     obstacles.add(AWAITS_NEW_HOST);
                 }
@@ -740,7 +746,7 @@ public final class PlacementPlanner {
                             && moves.merge(target, share(group, target), Integer::sum) > MOVES_PER_HOST);
             (waits ? later : due).add(step);
         }
-        return new PlacementPlan(due, later, obstacles, reasons, lacksHeap);
+        return new PlacementPlan(due, later, obstacles, reasons, lacksHeap, awaitingNewHost);
     }
 
     private static List<Long> with(List<Long> hosts, long added) {

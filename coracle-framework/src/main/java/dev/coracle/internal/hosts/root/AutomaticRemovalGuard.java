@@ -16,7 +16,8 @@ import java.util.function.Supplier;
 record AutomaticRemovalGuard(
         Supplier<GroupCatalogueState> catalogue,
         Supplier<Membership> membership,
-        ReplicaReportCollector reportCollector) {
+        ReplicaReportCollector reportCollector,
+        ReplicaMoveCoordinator mover) {
 
     /** Returns what an automatic removal must wait for, or the empty string. The future never fails. */
     CompletableFuture<String> obstacle(List<Long> responding) {
@@ -42,8 +43,9 @@ record AutomaticRemovalGuard(
         boolean receivesReplica =
                 group.hosts(false).stream().anyMatch(host -> liveHosts.contains(host) && !voters.contains(host));
         boolean listsRemovedHost = !membership.get().table().members().keySet().containsAll(group.hosts());
-        // A group that already runs on all live hosts cannot be rebuilt before the next removal, because new hosts are
-        // not promoted while a voter is unreachable.
-        return receivesReplica || (listsRemovedHost && !voters.containsAll(liveHosts));
+        // A group that needs a new host cannot be rebuilt before the next removal, because new hosts are not promoted
+        // while a voter is unreachable.
+        boolean needsNewHost = voters.containsAll(liveHosts) || mover.awaitsNewHost(group);
+        return receivesReplica || (listsRemovedHost && !needsNewHost);
     }
 }

@@ -85,6 +85,7 @@ public final class ReplicaMoveCoordinator {
 
     private boolean outdated;
     private volatile List<String> warnings = List.of();
+    private volatile Set<String> awaitingNewHost = Set.of();
 
     ReplicaMoveCoordinator(
             Supplier<GroupCatalogueState> catalogue,
@@ -112,6 +113,11 @@ public final class ReplicaMoveCoordinator {
     /** Returns a counter that increases while a move is waiting for running tasks. */
     long taskWaits() {
         return moveMonitor.taskWaits();
+    }
+
+    /** Returns whether the last plan found that the group's missing replica must wait for a new host. Thread-safe. */
+    boolean awaitsNewHost(GroupMetadata group) {
+        return awaitingNewHost.contains(group.name());
     }
 
     List<String> warnings() {
@@ -157,6 +163,7 @@ public final class ReplicaMoveCoordinator {
         } else {
             moveMonitor.renewPatience();
             lacksHeap = false;
+            awaitingNewHost = Set.of();
             warnings = List.of();
         }
     }
@@ -180,6 +187,7 @@ public final class ReplicaMoveCoordinator {
     private void begin(PlacementStatusBuilder overview) {
         warnings = warningsOf(overview);
         lacksHeap = overview.plan().lacksHeap();
+        awaitingNewHost = overview.plan().awaitingNewHost();
         List<Rearrange.Step> steps = overview.plan().due();
         List<Dropped.Stop> orphans = orphans(overview.state());
         if (!orphans.isEmpty()) {

@@ -125,7 +125,7 @@ public final class ReplicaPlacementCoordinator {
         route = root.route();
         hostRemover = succession(id, root.settings().replaces);
         joinGuard = new HostReplacementGuard(catalogue::state, hosts, replicaSurvey, resources.timing);
-        removalGuard = new AutomaticRemovalGuard(catalogue::state, hosts, replicaSurvey);
+        removalGuard = new AutomaticRemovalGuard(catalogue::state, hosts, replicaSurvey, mover);
         declarers = new DeclaredGroupCreator(
                 commands,
                 types,
