@@ -81,6 +81,10 @@ class ClusterReadsTest {
                 .mapToObj(i -> orders.of("k" + i % 2500).await(order -> true, HOUR))
                 .toList();
         assertThat(failureOf(orders.of("a").await(order -> true, HOUR))).isEqualTo(RaftException.Kind.OVERLOADED);
+        Entities<Stored> second = cluster.operate(() -> Entities.of(cluster.client, TYPE));
+        assertThat(failureOf(second.of("a").await(order -> true, Duration.ofSeconds(1))))
+                .as("all users of a client share its waits")
+                .isEqualTo(RaftException.Kind.OVERLOADED);
 
         waits.get(0).cancel(false);
         assertThat(failureOf(orders.of("a").await(order -> true, Duration.ofSeconds(15))))

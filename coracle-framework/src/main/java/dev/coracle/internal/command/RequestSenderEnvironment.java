@@ -3,15 +3,12 @@ package dev.coracle.internal.command;
 import dev.coracle.effects.ClientEnvironment;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.request.PendingRequestTracker;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /** Gives Coracle's other modules the clock, timer and promises that a client's requests use. */
 final class RequestSenderEnvironment implements ClientEnvironment {
     private final PendingRequestTracker requests;
-    private final Map<Object, Object> attachments = new ConcurrentHashMap<>();
 
     RequestSenderEnvironment(PendingRequestTracker requests) {
         this.requests = requests;
@@ -54,6 +51,6 @@ final class RequestSenderEnvironment implements ClientEnvironment {
 
     @Override
     public Object attachment(Object key, Supplier<?> factory) {
-        return attachments.computeIfAbsent(key, absent -> factory.get());
+        return requests.route().attachments.computeIfAbsent(key, absent -> factory.get());
     }
 }

@@ -1,7 +1,9 @@
 package dev.coracle.internal.request;
 
 import dev.coracle.node.Failure;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -9,6 +11,9 @@ import org.jspecify.annotations.Nullable;
 public abstract class LeaderRequestRouter {
     /** Completes when the router of a client is closed. */
     public final CompletableFuture<Boolean> closed = new CompletableFuture<>();
+
+    /** The objects that all clients of this router share. A {@code HostClient} creates many clients for one router. */
+    public final Map<Object, Object> attachments = new ConcurrentHashMap<>();
 
     private final RequestRetryQueue parked;
     private final AtomicLong attempts = new AtomicLong();
