@@ -175,7 +175,8 @@ class WhereAndAwaitTest {
                                         "b",
                                         List.of(new byte[] {3}))),
                                 ShardRequest.CODEC.encode(poll),
-                                ChangePoll.Changes.CODEC.encode(new ChangePoll.Changes(poll, true, List.of("a"))))
+                                ChangePoll.Changes.CODEC.encode(new ChangePoll.Changes(poll, true, List.of("a"))),
+                                FieldIndex.StateCounts.CODEC.encode(new FieldIndex.StateCounts(Map.of(6L, 2L))))
                         .map(hex::formatHex))
                 .isEqualTo(Files.readAllLines(Path.of("src/test/resources/reads-10.txt")));
     }

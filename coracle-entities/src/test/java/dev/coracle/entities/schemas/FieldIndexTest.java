@@ -11,6 +11,7 @@ import dev.coracle.entities.EntityType;
 import dev.coracle.entities.internal.client.EntityClient;
 import dev.coracle.entities.internal.client.EntityShardRouter;
 import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.FieldIndex;
 import dev.coracle.entities.internal.format.FieldSearch;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.ShardRequest;
@@ -58,6 +59,24 @@ class FieldIndexTest implements EntityShardRouter.Shard {
                 .renamedConstant(Status.BAKING, "COOKING");
     }
 
+    interface Cents {
+        record Order(Status status, Optional<Customer> customer, int amount, long stamp, String note, String unit) {}
+
+        sealed interface Request {}
+
+        record Put(Data data) implements Request, Command<Order, Void> {
+            @Override
+            public Void run(Entity<Order> order) {
+                return null;
+            }
+        }
+
+        EntityType<Order> WITHOUT_FUNCTION = EntityType.of("orders", Order.class, Request.class);
+        EntityType<Order> TYPE = WITHOUT_FUNCTION.migrate(
+                Orders.V2.Order.class,
+                old -> new Order(old.status(), old.customer(), 100 * old.amount(), old.stamp(), null, "cents"));
+    }
+
     private final RedeployableShard shard = new RedeployableShard();
     private int requests;
 
@@ -90,7 +109,7 @@ class FieldIndexTest implements EntityShardRouter.Shard {
 
     private long indexRows() {
         return shard.machine.rows().stream()
-                .filter(row -> row.key()[0] == RowKeys.FIELD_INDEXES && row.key().length > 1)
+                .filter(row -> row.key()[0] == RowKeys.FIELD_INDEXES && !FieldIndex.isMetadata(row.key()))
                 .count();
     }
 
@@ -120,7 +139,12 @@ class FieldIndexTest implements EntityShardRouter.Shard {
 
         assertThat(shard.machine.warnings()).singleElement().asString().contains("being built (256 entities so far)");
         assertThat(usesIndex(Orders.type(1), "amount", 99)).isFalse();
-        shard.advance(Duration.ZERO);
+        // This command's batch ends before the build reaches the entity.
+        shard.caller(Orders.type(1)).of("k98").call(Orders.put(1, null)).join();
+        assertThat(shard.machine.rows().stream()
+                        .filter(row -> FieldIndex.isMetadata(row.key()) && row.key().length > 1)
+                        .flatMap(row -> FieldIndex.StateCounts.CODEC.decode(row.value()).bySchema().values().stream()))
+                .containsExactly(599L);
         assertThat(shard.machine.warnings()).isEmpty();
         assertThat(usesIndex(Orders.type(1), "amount", 99)).isTrue();
     }
@@ -183,13 +207,51 @@ class FieldIndexTest implements EntityShardRouter.Shard {
     }
 
     @Test
+    void anOverriddenSchemaCheckHidesNoEntityFromAnIndex() {
+        fill(10, Orders.type(1));
+        shard.caller(Orders.type(1))
+                .of("k99")
+                .call(Orders.put(1, Data.of(Status.PAYING, 99)))
+                .join();
+        // This release removes the constant COOKING, which no entity uses.
+        EntityType<Renamed.Order> type = EntityType.of("orders", Renamed.Order.class, Renamed.Request.class)
+                .renamedField(Renamed.Order.class, "amount", "price");
+        shard.directory.isAccepted = true;
+        shard.deploy(type);
+        assertThat(usesIndex(type, "price", 99)).isFalse();
+
+        shard.deploy(type.index("price"));
+        assertThat(usesIndex(type, "price", 99)).as("with an index").isFalse();
+        assertThat(shard.machine.warnings()).singleElement().asString().contains("entities migrate");
+        shard.admin().migrate(progress -> {}).join();
+        assertThat(usesIndex(type, "price", 99)).isTrue();
+    }
+
+    @Test
+    void aCallerFromBeforeADeletedFunctionIsRefusedAsByList() {
+        fill(10, Orders.type(1));
+        for (EntityType<?> type : List.of(Orders.type(2), Cents.TYPE, Cents.WITHOUT_FUNCTION)) {
+            shard.deploy(type.index("amount"));
+            shard.admin().migrate(progress -> {}).join();
+        }
+        assertThat(usesIndex(Cents.WITHOUT_FUNCTION, "amount", 9900)).isTrue();
+        long current = EntitySchema.of(Cents.WITHOUT_FUNCTION).version().state.schema.id;
+        long old = EntitySchema.of(Orders.type(1)).version().state.schema.id;
+
+        assertThat(shard.caller(Orders.type(1)).list("", 10)).isCompletedExceptionally();
+        // The caller may have learned the current schema from an empty shard.
+        FieldSearch search = new FieldSearch("amount", StateField.hash("=99"), "", 1, List.of(old, current), old);
+        assertThatThrownBy(shard.machine.query(search)::orThrow).hasMessageContaining("upgrade the caller");
+    }
+
+    @Test
     void renamedFieldsAndConstantsAreFoundUnderBothNames() {
         fill(10, Orders.type(1).index("status"));
         shard.deploy(Renamed.TYPE.index("status").index("price"));
         for (boolean isMigrated : List.of(false, true)) {
             assertThat(usesIndex(Renamed.TYPE, "status", Renamed.Status.BAKING)).isEqualTo(isMigrated);
             assertThat(usesIndex(Renamed.TYPE, "price", 99)).isEqualTo(isMigrated);
-            assertThat(usesIndex(Orders.type(1), "status", Status.COOKING)).isFalse();
+            assertThat(usesIndex(Orders.type(1), "status", Status.COOKING)).isEqualTo(!isMigrated);
             assertThat(usesIndex(Orders.type(1), "amount", 99)).isFalse();
             shard.admin().migrate(progress -> {}).join();
         }

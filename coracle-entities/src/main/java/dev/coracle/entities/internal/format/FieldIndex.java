@@ -2,6 +2,7 @@ package dev.coracle.entities.internal.format;
 
 import dev.coracle.Codec;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The stored record of a shard's index on one field.
@@ -21,11 +22,22 @@ public record FieldIndex(String field, long id, Phase phase, byte[] cursor, long
         DROPPING
     }
 
+    /** The number of states that an index has processed, by the ID of their schema. Untagged states have the ID 0. */
+    public record StateCounts(Map<Long, Long> bySchema) {
+        public static final Codec<StateCounts> CODEC = Codec.records(StateCounts.class);
+    }
+
+    /** Returns true for the keys of the list of indexes and of their counts. */
+    public static boolean isMetadata(byte[] key) {
+        return key[0] == RowKeys.FIELD_INDEXES && key.length <= 1 + Long.BYTES;
+    }
+
     /** Returns the key of the row that lists a shard's indexes. */
     public static byte[] listRow() {
         return RowKeys.all(RowKeys.FIELD_INDEXES);
     }
 
+    /** Returns the prefix of this index's rows, which is also the key of its {@link StateCounts}. */
     public byte[] prefix() {
         return RowKeys.with(listRow(), id);
     }

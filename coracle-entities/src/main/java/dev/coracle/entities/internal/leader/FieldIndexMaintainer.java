@@ -4,7 +4,9 @@ import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.FieldIndex;
 import dev.coracle.entities.internal.format.FieldIndex.Phase;
+import dev.coracle.entities.internal.format.FieldIndex.StateCounts;
 import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import dev.coracle.entities.internal.format.ShardRowPage;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.rows.UncommittedRowOverlay;
@@ -18,6 +20,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Builds, updates and drops a shard's indexes in the leader's batches. */
@@ -26,6 +30,9 @@ public final class FieldIndexMaintainer {
     private static final byte[] EMPTY = {};
     private static final byte[] LIST_ROW = FieldIndex.listRow();
 
+    /** A complete index, and the IDs of the schemas of all states. The history may have retired some of those schemas. */
+    record CompleteIndex(FieldIndex index, Set<Long> schemaIds) {}
+
     private final ShardSchemas schemas;
     private final RowSource applied;
     private final Map<String, StoredFieldReader> readers = new HashMap<>();
@@ -33,6 +40,7 @@ public final class FieldIndexMaintainer {
     /** The indexes that the applied rows list. */
     private volatile List<FieldIndex> stored = List.of();
 
+    private volatile List<CompleteIndex> complete = List.of();
     private volatile boolean lacksLevel;
 
     public FieldIndexMaintainer(ShardSchemas schemas, RowSource applied) {
@@ -42,19 +50,29 @@ public final class FieldIndexMaintainer {
 
     public void load() {
         stored = Objects.requireNonNullElse(applied.get(LIST_ROW, FieldIndex.LIST), List.of());
+        complete = stored.stream()
+                .filter(index -> index.phase() == Phase.COMPLETE)
+                .map(index -> new CompleteIndex(index, countsOf(index, applied).keySet()))
+                .toList();
+    }
+
+    private static Map<Long, Long> countsOf(FieldIndex index, RowSource rows) {
+        StateCounts counts = rows.get(index.prefix(), StateCounts.CODEC);
+        return counts == null ? new TreeMap<>() : new TreeMap<>(counts.bySchema());
     }
 
     public void onApplied(Batch batch) {
         for (Batch.Write write : batch.writes()) {
-            if (Arrays.equals(write.key(), LIST_ROW)) {
+            if (FieldIndex.isMetadata(write.key())) {
                 load();
+                return;
             }
         }
     }
 
-    Optional<FieldIndex> completeIndexOn(String field) {
-        return stored.stream()
-                .filter(index -> index.field().equals(field) && index.phase() == Phase.COMPLETE)
+    Optional<CompleteIndex> completeIndexOn(String field) {
+        return complete.stream()
+                .filter(each -> each.index.field().equals(field))
                 .findFirst();
     }
 
@@ -88,7 +106,12 @@ public final class FieldIndexMaintainer {
         if (!indexes.isEmpty()) {
             rows.beforeStateWrite(write -> {
                 byte[] before = rows.get(write.key());
-                indexes.forEach(index -> update(index, write.key(), before, write.value(), rows));
+                for (FieldIndex index : indexes) {
+                    // The build will process the states from its cursor on, which must not be counted twice.
+                    if (index.phase() == Phase.COMPLETE || Arrays.compareUnsigned(write.key(), index.cursor()) < 0) {
+                        update(index, write.key(), before, write.value(), rows);
+                    }
+                }
             });
         }
     }
@@ -135,8 +158,14 @@ public final class FieldIndexMaintainer {
             byte @Nullable [] after,
             UncommittedRowOverlay rows) {
         StoredFieldReader reader = readers.computeIfAbsent(index.field(), path -> new StoredFieldReader(schemas, path));
-        long oldHash = before == null ? 0 : reader.hashIn(StoredFieldReader.stateIn(before));
-        long newHash = after == null ? 0 : reader.hashIn(StoredFieldReader.stateIn(after));
+        SchemaTaggedValue oldState = before == null ? null : StoredFieldReader.stateIn(before);
+        SchemaTaggedValue newState = after == null ? null : StoredFieldReader.stateIn(after);
+        if (oldState == null || newState == null || oldState.schemaId() != newState.schemaId()) {
+            count(index, oldState, -1, rows);
+            count(index, newState, 1, rows);
+        }
+        long oldHash = oldState == null ? 0 : reader.hashIn(oldState);
+        long newHash = newState == null ? 0 : reader.hashIn(newState);
         if (oldHash == newHash) {
             return;
         }
@@ -146,6 +175,16 @@ public final class FieldIndexMaintainer {
         }
         if (newHash != 0) {
             rows.put(RowKeys.with(index.prefix(newHash), entity), EMPTY);
+        }
+    }
+
+    private static void count(
+            FieldIndex index, @Nullable SchemaTaggedValue state, long change, UncommittedRowOverlay rows) {
+        if (state != null) {
+            Map<Long, Long> counts = countsOf(index, rows);
+            counts.merge(state.schemaId(), change, Long::sum);
+            counts.remove(state.schemaId(), 0L);
+            rows.put(index.prefix(), StateCounts.CODEC.encode(new StateCounts(counts)));
         }
     }
 
@@ -162,7 +201,8 @@ public final class FieldIndexMaintainer {
     }
 
     private @Nullable String problemOf(String path) {
-        if (completeIndexOn(path).isEmpty()) {
+        CompleteIndex built = completeIndexOn(path).orElse(null);
+        if (built == null) {
             long visited = stored.stream()
                     .filter(index -> index.field().equals(path) && index.phase() == Phase.BUILDING)
                     .mapToLong(FieldIndex::visited)
@@ -173,11 +213,10 @@ public final class FieldIndexMaintainer {
         }
         RecordedSchemas recorded = schemas.recorded();
         StateField field = StateField.of(schemas.own.state.schema, path);
-        List<Long> converted = StoredFieldReader.convertedSchemas(recorded, path);
-        return StoredFieldReader.liveStateSchemas(recorded).stream()
-                        .allMatch(entry -> !entry.isUntagged()
-                                && !converted.contains(entry.schemaId())
-                                && field.isReadUnchanged(recorded.schemaOf(entry), schemas.own.state))
+        return built.schemaIds.stream()
+                        .allMatch(StoredFieldReader.isUnconverted(recorded, path, schemas.own.state.schema.id)
+                                .and(id -> recorded.schemas.containsKey(id)
+                                        && field.isReadUnchanged(recorded.schemas.get(id), schemas.own.state)))
                 ? null
                 : "does not cover values that need a conversion. Run `coracle entities migrate`";
     }

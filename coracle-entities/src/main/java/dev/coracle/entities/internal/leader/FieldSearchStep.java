@@ -8,11 +8,14 @@ import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.format.ShardRowPage;
+import dev.coracle.entities.internal.leader.FieldIndexMaintainer.CompleteIndex;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.schema.RecordedSchemas;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -37,9 +40,8 @@ final class FieldSearchStep {
         this.rows = rows;
         this.search = search;
         // The history may know of a conversion that the caller cannot see in the two schemas.
-        List<Long> converted = StoredFieldReader.convertedSchemas(schemas.recorded(), search.field());
         comparable = search.comparable().stream()
-                .filter(id -> id == search.schema() || !(converted.contains(id) || converted.contains(search.schema())))
+                .filter(StoredFieldReader.isUnconverted(schemas.recorded(), search.field(), search.schema()))
                 .toList();
         field = new StoredFieldReader(schemas, search.field());
         encoder = ResponseEncoder.ofStates(
@@ -48,15 +50,22 @@ final class FieldSearchStep {
 
     ShardResponse run(FieldIndexMaintainer indexes) {
         RecordedSchemas recorded = schemas.recorded();
-        List<SchemaHistory.Entry> others = StoredFieldReader.liveStateSchemas(recorded).stream()
-                .filter(entry -> entry.isUntagged() || !comparable.contains(entry.schemaId()))
+        Optional<CompleteIndex> complete = indexes.completeIndexOn(search.field());
+        List<Long> others = complete.map(index -> index.schemaIds().stream())
+                .orElseGet(() -> recorded.history.entries().stream()
+                        .filter(entry -> entry.isLive()
+                                && !entry.isUntagged()
+                                && entry.role().equals(SchemaHistory.STATE))
+                        .map(SchemaHistory.Entry::schemaId))
+                .filter(id -> !comparable.contains(id))
                 .toList();
         List<byte[]> otherSchemas = others.stream()
-                .filter(entry -> !entry.isUntagged())
-                .map(entry -> recorded.schemaOf(entry).bytes)
+                .map(recorded.schemas::get)
+                .filter(Objects::nonNull)
+                .map(schema -> schema.bytes)
                 .toList();
         return encoder.wrap(() -> {
-            indexes.completeIndexOn(search.field())
+            complete.map(CompleteIndex::index)
                     .filter(index -> others.isEmpty())
                     .ifPresentOrElse(this::scanIndex, () -> scan(RowKeys.all(RowKeys.STATE), this::visit));
             return FieldSearch.Candidates.CODEC.encode(new FieldSearch.Candidates(candidates, next, otherSchemas));

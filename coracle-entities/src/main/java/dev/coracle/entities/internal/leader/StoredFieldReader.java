@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /** Reads one field from state rows, as the field was stored. It runs no conversion and no application code. */
 final class StoredFieldReader {
@@ -23,24 +24,18 @@ final class StoredFieldReader {
         this.path = path;
     }
 
-    /** Returns the history's entries for the schemas that stored states may have. */
-    static List<SchemaHistory.Entry> liveStateSchemas(RecordedSchemas recorded) {
-        return recorded.history.entries().stream()
-                .filter(entry -> entry.isLive() && entry.role().equals(SchemaHistory.STATE))
-                .toList();
-    }
-
-    /** Returns the IDs of the schemas in which, according to the history, a declaration applies to the field. */
-    static List<Long> convertedSchemas(RecordedSchemas recorded, String path) {
-        return recorded.history.entries().stream()
+    /** Returns a test for the IDs of schemas whose field, according to the history, means the same as the reader's. */
+    static Predicate<Long> isUnconverted(RecordedSchemas recorded, String path, long readerId) {
+        List<Long> converted = recorded.history.entries().stream()
                 .filter(entry -> entry.role().equals(SchemaHistory.STATE)
                         && !entry.isUntagged()
-                        && !entry.declarations().isEmpty())
+                        && !(entry.declarations().isEmpty() && entry.notes().isEmpty()))
                 .filter(entry -> StateField.find(recorded.schemaOf(entry), path)
-                        .filter(field -> entry.declarations().stream().anyMatch(field::isAffectedBy))
+                        .filter(field -> field.isConvertedIn(entry))
                         .isPresent())
                 .map(SchemaHistory.Entry::schemaId)
                 .toList();
+        return id -> id == readerId || !(converted.contains(id) || converted.contains(readerId));
     }
 
     static SchemaTaggedValue stateIn(byte[] row) {

@@ -6,6 +6,7 @@ import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
 import dev.coracle.entities.internal.conversion.SchemaTypeNode;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.EntityStringValidator;
+import dev.coracle.entities.internal.format.SchemaHistory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -152,8 +153,15 @@ public final class StateField {
         return owner.fields.stream().anyMatch(field -> field.formerNames().contains(name));
     }
 
+    /** Returns true if the history's entry for this field's schema records a declaration that may change the field. */
+    public boolean isConvertedIn(SchemaHistory.Entry entry) {
+        // Only the notes list the functions that were added after the schema was retired, or before a rollback.
+        return entry.declarations().stream().anyMatch(this::isAffectedBy)
+                || new SchemaNotes(entry.notes()).replacedIn.keySet().stream().anyMatch(this::isAffectedBy);
+    }
+
     /** Returns true if a declaration, in the form {@code Type} or {@code Type.field}, may change this field. */
-    public boolean isAffectedBy(String declaration) {
+    private boolean isAffectedBy(String declaration) {
         return declaration.equals(type.name)
                 || declaration.startsWith(type.name + ".")
                 || steps.stream()
