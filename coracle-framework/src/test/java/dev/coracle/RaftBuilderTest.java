@@ -71,8 +71,10 @@ class RaftBuilderTest {
     void aListOfMembersMakesACluster() {
         Member one = Member.voter(1, "localhost:1");
         refuses(builder -> builder.members(List.of()), "members", "voter");
-        refuses(builder -> builder.members(List.of(one, Member.voter(1, "localhost:2"))), "id 1", "twice");
-        refuses(builder -> builder.members(List.of(one, Member.voter(2, "localhost:1"))), "localhost:1", "twice");
+        refuses(builder -> builder.members(List.of(one, Member.voter(1, "localhost:2"))), "duplicate ID 1");
+        refuses(
+                builder -> builder.members(List.of(one, Member.voter(2, "localhost:1"))),
+                "duplicate address localhost:1");
         refuses(
                 builder -> builder.members(List.of(new Member(1, "localhost:1", Member.Role.LEARNER))),
                 "at least one voter");

@@ -128,7 +128,7 @@ final class RaftPropertyValidator {
                 new Critical("clusterName", given.clusterName() != null, ""),
                 new Critical("dialect", given.dialect() != null, ""),
                 new Critical("requireData", given.requireData(), ""),
-                new Critical("tlsFile", given.hasTls(), "tls|(ssl|tls)(file|path|pem).*"),
+                new Critical("tlsFile", given.hasTls(), "(ssl|tls)(file|path|pem).*"),
                 new Critical("ssl", given.hasTls(), "(ssl|tls).*"),
                 new Critical("certificateRoles", given.certificateRoles(), "certroles"));
     }
@@ -146,7 +146,8 @@ final class RaftPropertyValidator {
         for (Critical critical : settings) {
             if (!critical.isSet() && critical.resembles(name)) {
                 throw new IllegalArgumentException(
-                        text + "; correct or remove it, see " + group.nameOf(critical.setting()));
+                        text + "; correct or remove it, see " + group.nameOf(critical.setting())
+                                + (critical.setting().equals("ssl") ? " or " + group.nameOf("tlsFile") : ""));
             }
         }
         // Warn only once per property. Properties under "coracle.store" are validated twice, as part of "coracle" and

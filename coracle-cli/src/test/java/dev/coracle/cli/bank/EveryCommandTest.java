@@ -14,7 +14,7 @@ import picocli.CommandLine;
 /** A new command of {@code cluster} must become an {@link AdminOperationType} of the bank, or be listed here. */
 class EveryCommandTest {
     private static final List<String> CHANGE_NOTHING =
-            List.of("status", "watch", "members", "groups", "placement", "can-stop", "verify");
+            List.of("status", "watch", "members", "groups", "placement", "can-stop", "verify", "check-backup");
 
     private static final Map<String, String> EXEMPT = Map.of(
             "add", "it only prints how to join, which REMOVE_HOST does",

@@ -40,9 +40,10 @@ class EntitySimulationTest {
 
     @Test
     @Tag("slow")
-    void theBankHasEveryPublicCall() {
+    void theSimulationsMakeEveryPublicCall() throws ClassNotFoundException {
+        Class<?> reads = Class.forName("dev.coracle.entities.reads.ReadRun");
         List<String> called = new ClassFileImporter()
-                .importClasses(EntityBank.class, Customers.class, Rules.class, Look.class).stream()
+                .importClasses(EntityBank.class, Customers.class, Rules.class, Look.class, reads).stream()
                         .flatMap(type -> Stream.concat(
                                 type.getMethodCallsFromSelf().stream()
                                         .map(call -> call.getTarget().resolveMember()),
