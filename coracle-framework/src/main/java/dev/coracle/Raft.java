@@ -636,8 +636,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     public CompletableFuture<@Nullable Void> leave() {
         return hosted
                 ? refuseChange()
-                : engine().requests()
-                        .withoutResult(reply -> engine().departure().leave(deadline(), reply));
+                : engine().requests().withoutResult(reply -> engine().removal().leave(deadline(), reply));
     }
 
     /**

@@ -636,7 +636,7 @@ public final class RaftHost implements AutoCloseable {
      */
     public CompletableFuture<@Nullable Void> leave() {
         long deadlineNanos = requests().deadline(removalTimeout());
-        return requests().withoutResult(reply -> host.root().departure().leave(deadlineNanos, reply));
+        return requests().withoutResult(reply -> host.root().removal().leave(deadlineNanos, reply));
     }
 
     /**

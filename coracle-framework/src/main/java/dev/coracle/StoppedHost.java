@@ -245,7 +245,7 @@ public final class StoppedHost implements AutoCloseable {
      * {@link HostClient#restore}.
      *
      * <p>Requests to a group are refused until the group has been restored. In the meantime, a host does not create the
-     * group anew, even if its builder declares the group. Clients of the old cluster switch to the new cluster.
+     * group again, even if its builder declares the group. Clients of the old cluster switch to the new cluster.
      */
     public static void restoreWithoutGroups(Path dataDirectory, InputStream backup)
             throws StartException, IOException, StorageException {

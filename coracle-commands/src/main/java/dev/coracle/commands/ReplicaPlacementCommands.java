@@ -126,7 +126,7 @@ final class ReplicaPlacementCommands {
         }
     }
 
-    @Command(name = "resume-moves", description = "Resumes automatic moves.")
+    @Command(name = "resume-moves", description = "Resumes automatic moves and host removal.")
     static final class Resume extends GroupAdminCommands.Operation {
         @Override
         int run(HostClient hosts, PrintWriter out) {

@@ -225,7 +225,7 @@ public final class EntitiesCommand {
 
     @Command(
             name = "paused",
-            description = "Lists the command classes whose timers and messages are paused.",
+            description = "Lists the paused command classes and task types.",
             preprocessor = OptionsFromEnvironment.class)
     static class Paused extends Operation {
         @Override
@@ -247,13 +247,13 @@ public final class EntitiesCommand {
                 index = "1",
                 arity = "0..1",
                 paramLabel = "CLASS",
-                description = "The simple name of a command class (default: all classes).")
+                description = "A command's simple class name, or a task type (default: all).")
         String commandClass = EntityAdmin.ALL_CLASSES;
     }
 
     @Command(
             name = "pause",
-            description = "Pauses the timers and messages of a command class. Calls are not affected.",
+            description = "Pauses timers, messages or tasks. Calls are not affected.",
             preprocessor = OptionsFromEnvironment.class)
     static final class Pause extends PauseChange {
         @Override
@@ -265,7 +265,7 @@ public final class EntitiesCommand {
 
     @Command(
             name = "resume",
-            description = "Resumes a command class that an operator paused, or that crashed leaders.",
+            description = "Resumes work that was paused by an operator, or after it crashed leaders.",
             preprocessor = OptionsFromEnvironment.class)
     static final class Resume extends PauseChange {
         @Override

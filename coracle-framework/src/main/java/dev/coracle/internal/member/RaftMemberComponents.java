@@ -543,7 +543,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
         return leadership;
     }
 
-    public MemberRemovalHandler departure() {
+    public MemberRemovalHandler removal() {
         return removal;
     }
 

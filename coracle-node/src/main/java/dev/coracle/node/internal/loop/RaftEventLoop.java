@@ -262,7 +262,7 @@ public final class RaftEventLoop extends AbstractNodeWorker {
                 nodeState,
                 writes,
                 committed,
-                log.lent(),
+                log.readMemory(),
                 cleanup,
                 reads,
                 voteGuard,
@@ -372,7 +372,7 @@ public final class RaftEventLoop extends AbstractNodeWorker {
         // pre-vote, which writes nothing to disk.
         failover.advance(nowNanos);
         unwritten.releaseWritten();
-        log.lent().retry(nodeState.applied(), core);
+        log.readMemory().retry(nodeState.applied(), core);
         batchingDelay.setOverloaded(overloaded);
         work += requestIntake.take(nowNanos) + dispatcher.dispatch(room, nowNanos);
         readQuorum.askOnlyQuorum(overloaded && ticks.now() == tickBefore);
@@ -553,7 +553,7 @@ public final class RaftEventLoop extends AbstractNodeWorker {
             peers.tick();
             health.tick();
             commitStalls.tick();
-            log.lent().tick(this::onSilentFollower);
+            log.readMemory().tick(this::onSilentFollower);
             electionPolicy.tick();
             log.resumeReads(core::entriesFetched);
             if (nodeState.isLeader() || (!writes.diskHangs() && log.readFailure() == null)) {

@@ -146,7 +146,7 @@ public final class StoredLog implements Storage {
         return empty;
     }
 
-    public LogReadMemoryTracker lent() {
+    public LogReadMemoryTracker readMemory() {
         return readMemory;
     }
 

@@ -43,7 +43,7 @@ public abstract class MemberOptions {
     @Option(
             names = {"--advertise-addr", "--advertise-address"},
             paramLabel = "HOST:PORT",
-            description = "The address that others connect to; default: --raft-addr.")
+            description = "The address that others connect to; default: --raft-address.")
     private @Nullable String advertisedAddress;
 
     @ArgGroup
@@ -53,7 +53,7 @@ public abstract class MemberOptions {
             names = {"--data-dir", "--data-directory"},
             converter = DirectoryConverter.class,
             paramLabel = "DIR",
-            description = "The data directory; default: ${COMMAND-NAME}-data/HOST-PORT, from --raft-addr.")
+            description = "The data directory; default: ${COMMAND-NAME}-data/HOST-PORT, from --raft-address.")
     private @Nullable Path dataDirectory;
 
     @Option(
@@ -183,10 +183,10 @@ public abstract class MemberOptions {
     @Option(
             names = "--replaces",
             paramLabel = "ID",
-            description = "With --peer-addr: replaces this permanently failed member.")
+            description = "With --join: replaces this permanently failed member.")
     private @Nullable Long replaces;
 
-    @Option(names = "--learner", description = "With --peer-addr: joins as a learner, which does not vote.")
+    @Option(names = "--learner", description = "With --join: joins as a learner, which does not vote.")
     private boolean learner;
 
     @Option(

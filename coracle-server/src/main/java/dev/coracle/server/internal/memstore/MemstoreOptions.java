@@ -50,7 +50,7 @@ public final class MemstoreOptions extends MemberOptions {
             converter = Dialects.class,
             completionCandidates = DialectNames.class,
             description = "The protocol of a new cluster: native, or raftify's for a cluster with Rust members;"
-                    + " default: native. With --peer-addr, the cluster's protocol is used.")
+                    + " default: native. With --join, the cluster's protocol is used.")
     private @Nullable Dialect dialect;
 
     /** The command-line names of the protocol dialects that the framework supports. */
