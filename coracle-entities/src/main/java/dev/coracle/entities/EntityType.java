@@ -193,6 +193,25 @@ public interface EntityType<S> {
     }
 
     /**
+     * Returns a copy of this entity type that uses a function to convert the values of one table from one JDK type to
+     * another. The rules of {@link #migrate(Class, Class, Function)} apply, but no other table or field is converted.
+     *
+     * <pre>{@code
+     * TYPE.migrateTable(PRICES, Long.class, BigDecimal.class, cents -> BigDecimal.valueOf(cents, 2))
+     * }</pre>
+     *
+     * @param current the table's value type, or the input of the table's next function
+     * @throws IllegalArgumentException if the classes are equal, or if one is not a JDK type
+     */
+    default <O, N> EntityType<S> migrateTable(
+            Table<?, ?> table, Class<O> former, Class<N> current, Function<? super O, ? extends N> function) {
+        Objects.requireNonNull(function, "function");
+        return EntitySchema.of(this)
+                .declare(all -> all.migration(new DeclaredSchemaChanges.Migration(
+                        former, current, old -> function.apply(former.cast(old)), table.name())));
+    }
+
+    /**
      * Registers this entity type and its shards with a host builder.
      *
      * @param shards the number of shards, which only an {@linkplain EntityTransfer export and import} can change.

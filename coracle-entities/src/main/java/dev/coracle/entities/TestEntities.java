@@ -176,9 +176,18 @@ public final class TestEntities {
      * @throws UncheckedIOException if the file cannot be read or written
      */
     public static void checkSchema(EntityType<?> type, Path file) {
+        checkSchema(type, file, new Topic<?>[0]);
+    }
+
+    /**
+     * Like {@link #checkSchema(EntityType, Path)}, but also checks the events that the type emits to the given topics.
+     *
+     * @throws IllegalArgumentException if a topic does not use {@code Codec.records}
+     */
+    public static void checkSchema(EntityType<?> type, Path file, Topic<?>... topics) {
         try {
             List<String> problems =
-                    SchemaTextFile.checkAndUpdate(EntitySchema.of(type).version(), file);
+                    SchemaTextFile.checkAndUpdate(EntitySchema.of(type).versionWith(List.of(topics)), file);
             if (!problems.isEmpty()) {
                 throw new AssertionError("The entity type \"" + type.name() + "\" cannot read the data described in "
                         + file + ":\n- " + String.join("\n- ", problems));

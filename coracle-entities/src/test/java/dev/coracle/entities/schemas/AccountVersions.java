@@ -67,6 +67,42 @@ interface AccountVersions {
         EntityType<Account> TYPE = BARE.renamedField(Account.class, "name", "holder");
     }
 
+    interface Reordered {
+        record Account(long cents, String holder) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        EntityType<Account> BARE = EntityType.of("accounts", Account.class, Request.class);
+    }
+
+    interface NamedResult {
+        sealed interface Request {}
+
+        record Open() implements Request, Command<Cents.Account, Named.Account> {
+            @Override
+            public Named.Account run(Entity<Cents.Account> entity) {
+                return new Named.Account("Ann", 5);
+            }
+        }
+
+        EntityType<Cents.Account> BARE = EntityType.of("accounts", Cents.Account.class, Request.class);
+    }
+
+    interface ReorderedResult {
+        sealed interface Request {}
+
+        record Open() implements Request, Command<Cents.Account, Reordered.Account> {
+            @Override
+            public Reordered.Account run(Entity<Cents.Account> entity) {
+                return new Reordered.Account(5, "Ann");
+            }
+        }
+
+        EntityType<Cents.Account> BARE = EntityType.of("accounts", Cents.Account.class, Request.class);
+    }
+
     interface Available {
         record AccountV2(String holder, long cents) {}
 

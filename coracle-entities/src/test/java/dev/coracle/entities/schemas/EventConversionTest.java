@@ -12,17 +12,16 @@ import dev.coracle.entities.EntityType;
 import dev.coracle.entities.TestEntities;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.SchemaTaggedValue;
-import dev.coracle.entities.internal.local.TestShardBatchContext;
 import dev.coracle.entities.schemas.AccountVersions.Cents;
 import dev.coracle.entities.schemas.AccountVersions.Euros;
 import dev.coracle.entities.schemas.AccountVersions.Held;
+import dev.coracle.entities.schemas.AccountVersions.Limited;
 import dev.coracle.entities.schemas.AccountVersions.Named;
+import dev.coracle.entities.schemas.AccountVersions.Reordered;
 import dev.coracle.entities.schemas.AccountVersions.Wide;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -106,37 +105,85 @@ class EventConversionTest {
         shard.admin().migrate(progress -> {}).join();
         deploy(Cents.BARE.droppedField(Cents.Account.class, "amount"), 10);
         assertThatThrownBy(() -> published(topic(Cents.Account.class)))
-                .hasMessageContaining("has replaced the field euros");
+                .hasMessageContaining("Account.euros would be read as cents");
     }
 
     @Test
-    void anIdleShardPollsForLevel10() {
-        deploy(Euros.BARE, 9);
-        assertThat(wakeUpsOfIdleLeader()).containsExactly(Instant.ofEpochSecond(1));
-        deploy(Euros.BARE, 10);
-        assertThat(wakeUpsOfIdleLeader()).isEmpty();
-    }
-
-    private List<Instant> wakeUpsOfIdleLeader() {
-        List<Instant> times = new ArrayList<>();
-        var turn = new TestShardBatchContext(new ArrayDeque<>(), Instant.EPOCH, 0) {
-            @Override
-            public int requiredLevel() {
-                return shard.level;
-            }
-
-            @Override
-            public void wakeAt(Instant time) {
-                times.add(time);
-            }
-        };
-        assertThat(shard.machine.decide(turn)).isEmpty();
-        return times;
+    void aReusedNameDoesNotTakeAnOldEventsField() {
+        deploy(Named.BARE, 10).call(new Named.Put(new Named.Account("Ann", 5))).join();
+        deploy(Cents.BARE.droppedField(Cents.Account.class, "name"), 10);
+        shard.admin().migrate(progress -> {}).join();
+        deploy(Reordered.BARE.renamedField(Reordered.Account.class, "name", "holder"), 10);
+        assertThatThrownBy(() -> published(topic(Reordered.Account.class))).hasMessageContaining("dropped it");
+        deploy(Reordered.BARE.droppedField(Reordered.Account.class, "name"), 10);
+        assertThat(published(topic(Reordered.Account.class))).containsExactly(new Reordered.Account(5, null));
     }
 
     @Test
-    void anEventOfALevel9BackupWaitsUntilItsSchemaIsKnown() {
-        deploy(Euros.BARE, 9).call(new Euros.Put(new Euros.Account(5))).join();
+    void aSchemaThatReturnsWithANewMeaningIsToldApart() {
+        emitEurosAndCents();
+        shard.admin().migrate(progress -> {}).join();
+        deploy(Euros.BARE.migrate(Cents.Account.class, old -> new Euros.Account(old.cents())), 10);
+        shard.admin().migrate(progress -> {}).join();
+        EntityRef<Euros.Account> account = deploy(Euros.BARE, 10);
+        shard.events.subList(1, shard.events.size()).clear();
+        assertThatThrownBy(() -> published(topic(Euros.Account.class))).hasMessageContaining("was deleted");
+        shard.events.clear();
+        account.call(new Euros.Put(new Euros.Account(9))).join();
+        assertThat(published(topic(Euros.Account.class))).containsExactly(new Euros.Account(9));
+    }
+
+    @Test
+    void theSchemaOfEventsIsKnownBeforeLevel10() {
+        deploy(Named.BARE, 9).call(new Named.Put(new Named.Account("Ann", 5))).join();
+        deploy(Held.BARE, 9);
+        var reordered = Reordered.BARE.renamedField(Reordered.Account.class, "name", "holder");
+        assertThat(tryDeploy(reordered, 9)).contains("require --level 10");
+        deploy(reordered, 10);
+        assertThat(published(topic(Reordered.Account.class))).containsExactly(new Reordered.Account(5, "Ann"));
+    }
+
+    @Test
+    void belowLevel10AFieldCanBeAppendedAndRolledBack() {
+        deploy(Wide.BARE, 9).call(new Wide.Put(new Wide.Account(5))).join();
+        deploy(Limited.BARE, 9).call(new Limited.Put(new Limited.Account(7, 1))).join();
+        deploy(Wide.BARE, 9);
+        deploy(Limited.BARE, 10);
+        assertThat(published(topic(Limited.Account.class)))
+                .containsExactly(new Limited.Account(5, 0), new Limited.Account(7, 1));
+    }
+
+    @Test
+    void checkSchemaChecksTheGivenTopics(@TempDir Path folder) {
+        Path file = folder.resolve("accounts.schema");
+        TestEntities.checkSchema(Cents.BARE, file, topic(Named.Account.class));
+        Topic<?> changed = topic(Reordered.Account.class);
+        assertThatThrownBy(() -> TestEntities.checkSchema(Cents.BARE, file, changed))
+                .hasMessageContaining("Account.name was removed");
+        TestEntities.checkSchema(Cents.BARE.renamedField(Reordered.Account.class, "name", "holder"), file, changed);
+        assertThatThrownBy(() -> TestEntities.checkSchema(Cents.BARE, file, changed))
+                .hasMessageContaining("was deleted");
+    }
+
+    @Test
+    void anEventWithoutASchemaWaitsIfTheStateShowsThatItsFieldsHaveMoved() {
+        shard.deploy(Held.BARE)
+                .of("a")
+                .call(new Held.Put(new Held.Account("Ann", 5)))
+                .join();
+        deploy(Reordered.BARE, 10);
+        assertThatThrownBy(() -> published(topic(Reordered.Account.class))).hasMessageContaining("without a schema");
+        deploy(Held.BARE, 10);
+        deploy(Reordered.BARE, 10);
+        assertThat(published(topic(Reordered.Account.class))).containsExactly(new Reordered.Account(5, "Ann"));
+    }
+
+    @Test
+    void anEventWithoutASchemaWaitsForItsVersionIfAFunctionIsNew() {
+        shard.deploy(Euros.BARE)
+                .of("a")
+                .call(new Euros.Put(new Euros.Account(5)))
+                .join();
         deploy(Cents.TYPE, 10);
         assertThatThrownBy(() -> published(topic(Cents.Account.class))).hasMessageContaining("without a schema");
         deploy(Euros.BARE, 10);

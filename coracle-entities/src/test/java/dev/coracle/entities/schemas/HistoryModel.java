@@ -11,6 +11,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * A random history of an application's classes, which converts values eagerly, one release at a time. It uses no code
@@ -55,7 +56,8 @@ final class HistoryModel {
         FUNCTION_RENAMING,
         FUNCTION_ADDING,
         FUNCTION_REMOVING,
-        FUNCTION_TO_TEXT;
+        FUNCTION_TO_TEXT,
+        FUNCTION_UNDOING;
 
         boolean isFunction() {
             return compareTo(DROP) > 0;
@@ -81,7 +83,10 @@ final class HistoryModel {
         }
 
         List<String> layout() {
-            return fields.stream().map(field -> field.type + field.name).toList();
+            return fields.stream()
+                    .map(field -> field.type + field.name)
+                    .sorted()
+                    .toList();
         }
     }
 
@@ -89,6 +94,9 @@ final class HistoryModel {
     static final int COLOR = 0;
 
     final List<Map<Part, Version>> releases = new ArrayList<>();
+
+    /** For each release, the number that ends the names of its commands, its table and its task type. */
+    final List<Integer> suffixes = new ArrayList<>(List.of(0));
 
     private final Random random;
     private int nextId = COLOR + 1;
@@ -128,14 +136,10 @@ final class HistoryModel {
                     ? List.of(Change.ADD, Change.REORDER, Change.RENAME, Change.FUNCTION_REMOVING)
                     : List.of(Change.values());
             Change change = random.nextInt(part == Part.OUTER ? 1 : 3) == 0 ? pick(changes, random) : Change.NONE;
-            Version next = change(part, change, oldest);
-            // The manual requires a record to differ from the versions that a function separates it from.
-            boolean repeats = IntStream.rangeClosed(0, latest())
-                    .anyMatch(old -> version(old, part).layout().equals(next.layout())
-                            && (change.isFunction() || hasFunction(part, old, latest())));
-            release.put(part, repeats ? change(part, Change.NONE, oldest) : next);
+            release.put(part, change(part, change, oldest));
         }
         releases.add(release);
+        suffixes.add(random.nextInt(6) == 0 ? latest() : suffixes.get(latest() - 1));
     }
 
     private Version change(Part part, Change change, int oldest) {
@@ -149,6 +153,8 @@ final class HistoryModel {
             case WIDEN -> field.type.compareTo(Type.OPTIONAL) < 0;
             case DROP, FUNCTION_REMOVING -> editable.size() > 1;
             case FUNCTION_KEEPING_NAMES, FUNCTION_TO_TEXT -> field.type.isPrimitive();
+            case FUNCTION_UNDOING ->
+                latest() > 0 && !version(latest() - 1, part).fields.equals(fields);
             default -> true;
         };
         switch (isPossible ? change : Change.NONE) {
@@ -160,6 +166,7 @@ final class HistoryModel {
                                 nextId++,
                                 freeName(part, oldest),
                                 part == Part.COLOR ? Type.COLOR : Type.values()[random.nextInt(5)]));
+            case FUNCTION_UNDOING -> fields = version(latest() - 1, part).fields;
             case REORDER -> Collections.shuffle(fields, random);
             case WIDEN -> fields.set(index, new Field(field.id, field.name, Type.values()[field.type.ordinal() + 1]));
             case RENAME, FUNCTION_RENAMING ->
@@ -218,6 +225,17 @@ final class HistoryModel {
         return false;
     }
 
+    /** Returns true if a class has returned to its fields from before a function, in any order, since the given release. */
+    boolean repeatsLayout(int since) {
+        return Stream.of(Part.values())
+                .anyMatch(part -> IntStream.range(since, latest())
+                        .anyMatch(old -> IntStream.rangeClosed(old + 1, latest())
+                                .anyMatch(later -> hasFunction(part, old, later)
+                                        && version(old, part)
+                                                .layout()
+                                                .equals(version(later, part).layout()))));
+    }
+
     boolean hasFunction(Part part, int from, int to) {
         return IntStream.rangeClosed(from + 1, to)
                 .anyMatch(release -> version(release, part).change.isFunction());
@@ -227,8 +245,9 @@ final class HistoryModel {
     boolean hasFunctionWithoutNewName() {
         return releases.stream()
                 .flatMap(release -> release.values().stream())
-                .anyMatch(version ->
-                        version.change == Change.FUNCTION_KEEPING_NAMES || version.change == Change.FUNCTION_REMOVING);
+                .anyMatch(version -> version.change == Change.FUNCTION_KEEPING_NAMES
+                        || version.change == Change.FUNCTION_REMOVING
+                        || version.change == Change.FUNCTION_UNDOING);
     }
 
     List<Field> numbers(int release) {

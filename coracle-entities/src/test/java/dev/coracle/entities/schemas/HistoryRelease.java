@@ -8,10 +8,13 @@ import dev.coracle.entities.EntityType;
 import dev.coracle.entities.EntityView;
 import dev.coracle.entities.Query;
 import dev.coracle.entities.Table;
+import dev.coracle.entities.Task;
+import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.schemas.HistoryModel.Field;
 import dev.coracle.entities.schemas.HistoryModel.Part;
 import dev.coracle.entities.schemas.HistoryModel.Version;
 import java.lang.reflect.RecordComponent;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -20,18 +23,21 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.IntStream;
 
 /** The classes and declarations of one release of a {@link HistoryModel}. The outer record has every role. */
 @SuppressWarnings("unchecked") // The generated classes are known only at run time.
 public final class HistoryRelease {
-    /** Stores its value as the state and as a row, and emits it. */
+    /** Stores its value as the state, a row, a timer and a task's input, and emits it. */
     public interface Write<S> extends Command<S, Void> {
         @Override
         default Void run(Entity<S> entity) {
             S value = (S) component(this, 0);
             entity.set(value);
             entity.table(releaseOf(this).table).put(1L, value);
+            entity.schedule("timer", entity.now().plus(Duration.ofDays(1000)), this);
+            entity.start("task", (Task<S, Object>) releaseOf(this).task, value);
             entity.emit(releaseOf(this).topic, value);
             return null;
         }
@@ -75,6 +81,8 @@ public final class HistoryRelease {
     private final Style style;
     private final GeneratedClasses classes = new Loader();
     private final Table<Long, Object> table;
+    private final Task<Object, Object> task;
+    private final int suffix;
     private final Map<Class<?>, RecordComponent[]> components = new HashMap<>();
 
     /** Creates the latest release. Its change of the class {@code forgotten} is undeclared, unless that is null. */
@@ -83,19 +91,29 @@ public final class HistoryRelease {
         this.style = style;
         this.oldest = oldest;
         number = model.latest();
+        suffix = model.suffixes.get(number);
         for (Part part : Part.values()) {
             IntStream.rangeClosed(oldest, number).forEach(release -> addClass(part, release));
         }
         List<String> requests = List.of("Write", "ReadState", "ReadRow");
-        classes.addSealedInterface("Request", requests);
+        classes.addSealedInterface(
+                "Request", requests.stream().map(name -> name + suffix).toList());
         for (String name : requests) {
             String handler = "L" + HistoryRelease.class.getName().replace('.', '/') + "$" + name + "<LOUTER;>;";
-            classes.addRecord(name, name.equals("Write") ? Map.of("value", "LOUTER;") : Map.of(), "LRequest;", handler);
+            classes.addRecord(
+                    name + suffix, name.equals("Write") ? Map.of("value", "LOUTER;") : Map.of(), "LRequest;", handler);
         }
         Class<Object> state = classes.get("OUTER");
         topic = Topic.of("events", Codec.records(state));
-        table = Table.of("rows", Long.class, state);
-        type = EntityType.of("accounts", state, classes.get("Request")).tables(table);
+        table = Table.of("rows" + suffix, Long.class, state);
+        task = Task.of("task" + suffix, state);
+        type = EntityType.of("accounts", state, classes.get("Request"))
+                .tables(table)
+                .task(task);
+        for (int former : new TreeSet<>(model.suffixes.subList(oldest, number)).headSet(suffix)) {
+            type = type.renamedTable(table, "rows" + former).renamedTask(task, "task" + former);
+            requests.forEach(name -> type = type.renamedClass(classes.get(name + suffix), name + former));
+        }
         for (Part part : Part.values()) {
             declare(part, part == forgotten);
         }
@@ -182,16 +200,20 @@ public final class HistoryRelease {
         }
     }
 
+    long schemaId() {
+        return EntitySchema.of(type).version().state.schema.id;
+    }
+
     Command<Object, Object> write(Map<Integer, Long> value) {
-        return (Command<Object, Object>) create("Write", build(Part.OUTER, number, value));
+        return (Command<Object, Object>) create("Write" + suffix, build(Part.OUTER, number, value));
     }
 
     Command<Object, Object> readState() {
-        return (Command<Object, Object>) create("ReadState");
+        return (Command<Object, Object>) create("ReadState" + suffix);
     }
 
     Query<Object, Object> readRow() {
-        return (Query<Object, Object>) create("ReadRow");
+        return (Query<Object, Object>) create("ReadRow" + suffix);
     }
 
     private Object build(Part part, int release, Map<Integer, Long> value) {
@@ -255,7 +277,7 @@ public final class HistoryRelease {
         }
     }
 
-    private static Object component(Object record, int index) {
+    static Object component(Object record, int index) {
         RecordComponent component =
                 releaseOf(record).components.computeIfAbsent(record.getClass(), Class::getRecordComponents)[index];
         try {

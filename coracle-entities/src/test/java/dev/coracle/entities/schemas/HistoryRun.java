@@ -5,6 +5,10 @@ import static dev.coracle.entities.schemas.RandomVersion.pick;
 import dev.coracle.effects.Once;
 import dev.coracle.entities.EntityRef;
 import dev.coracle.entities.TestEntities;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.StoredTask;
+import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.schemas.HistoryModel.Change;
 import dev.coracle.entities.schemas.HistoryModel.Part;
@@ -65,7 +69,6 @@ final class HistoryRun {
     }
 
     void run() throws IOException {
-        Files.deleteIfExists(schemaFile);
         for (int count = 2 + random.nextInt(5); upgrade() && model.releases.size() < count; ) {
             if (random.nextInt(4) == 0) {
                 migrate();
@@ -74,24 +77,40 @@ final class HistoryRun {
                 rollBack();
             }
             // Some histories reuse a name while stored values still have it.
-            model.addRelease(random.nextInt(8) == 0 ? model.latest() : oldest);
+            model.addRelease(random.nextInt(8) == 0 ? current.number : oldest);
         }
         // The manual forbids a rollback past deleted declarations, so the old release may refuse every value.
         HistoryRelease older = pick(deployed, random);
         if (older.number < oldest
                 && !model.reusesName(0)
+                // With the current layout, the old release is the current one without its declarations.
+                && !model.repeatsLayout(older.number)
                 && tryDeploy(shard, older).isEmpty()) {
-            // In a result, a rename without its declaration is a valid removal and addition.
-            results.clear();
             readAll(older);
         }
     }
 
     /** Deploys the model's latest release. Returns false if the history ends here, because the release has a mistake. */
     private boolean upgrade() throws IOException {
-        trace.add(model.latest() + ": " + model.releases.get(model.latest()));
+        trace.add(model.latest() + ": names of " + model.suffixes.get(model.latest()) + ", "
+                + model.releases.get(model.latest()));
         boolean hasMistake = current != null && random.nextInt(6) == 0;
-        HistoryRelease next = hasMistake ? withMistake() : new HistoryRelease(model, style, oldest, null);
+        HistoryRelease next;
+        try {
+            next = hasMistake ? withMistake() : new HistoryRelease(model, style, oldest, null);
+        } catch (IllegalArgumentException e) {
+            require(model.repeatsLayout(oldest) && e.getMessage().contains("cannot be told apart"), e.toString());
+            return false;
+        }
+        if (deployed.stream().anyMatch(older -> isIndistinguishable(older, next))) {
+            // Deploying the same classes and declarations again is a rollback.
+            return false;
+        }
+        if (current != null && current.number < next.number - 1 && model.repeatsLayout(current.number)) {
+            // After a rollback, a function that leads back to the running layout only converts the undone release's
+            // values.
+            return false;
+        }
         boolean isDeclared = !hasMistake && !model.reusesName(oldest) && !model.reusesInputName(oldestDeclared);
         if (isDeclared && current != null && !model.reusesName(current.oldest)) {
             call(next, current);
@@ -99,8 +118,10 @@ final class HistoryRun {
         boolean passesBuild = passesBuild(next);
         String refusal = tryDeploy(shard, next);
         require(refusal.isEmpty() || !passesBuild || !usesSchemaFile, "checkSchema has missed: " + refusal);
-        require(!isDeclared || (refusal.isEmpty() && passesBuild), "a declared change is refused: " + refusal);
-        if (!refusal.isEmpty()) {
+        require(
+                !isDeclared || model.repeatsLayout(oldestDeclared) || (refusal.isEmpty() && passesBuild),
+                "a declared change is refused: " + refusal);
+        if (!refusal.isEmpty() || (isDeclared && !passesBuild)) {
             return false;
         }
         current = next;
@@ -121,7 +142,18 @@ final class HistoryRun {
             }
             useCopy();
         }
+        HistoryRelease retired = pick(deployed, random);
+        if (retired.number < oldest && deployed.stream().noneMatch(later -> isIndistinguishable(retired, later))) {
+            call(retired, next);
+        }
         return isDeclared;
+    }
+
+    /** Returns true if two releases have identical schemas, although their values mean different things. */
+    private boolean isIndistinguishable(HistoryRelease older, HistoryRelease later) {
+        return older.number < later.number
+                && older.schemaId() == later.schemaId()
+                && (model.repeatsLayout(older.number) || model.reusesName(older.number));
     }
 
     /** Deletes declarations too early, or forgets one without which the change is not a valid other change. */
@@ -138,7 +170,7 @@ final class HistoryRun {
     private boolean passesBuild(HistoryRelease release) {
         try {
             if (usesSchemaFile) {
-                TestEntities.checkSchema(release.type, schemaFile);
+                TestEntities.checkSchema(release.type, schemaFile, release.topic);
             }
             return true;
         } catch (AssertionError refusal) {
@@ -174,10 +206,20 @@ final class HistoryRun {
     /** Sends a command to a leader of another release. */
     private void call(HistoryRelease caller, HistoryRelease leader) {
         Value value = new Value(caller.number, model.randomValue(caller.number));
-        compare("a command", value, leader, caller.number <= leader.number, false, () -> {
-            entity(shard, caller, "called").call(caller.write(value.numbers)).join();
-            return entity(shard, leader, "called").call(leader.readState()).join();
-        });
+        compare(
+                "a command",
+                value,
+                leader,
+                caller.number <= leader.number && caller.number >= oldest && !model.repeatsLayout(oldest),
+                false,
+                () -> {
+                    entity(shard, caller, "called")
+                            .call(caller.write(value.numbers))
+                            .join();
+                    return entity(shard, leader, "called")
+                            .call(leader.readState())
+                            .join();
+                });
     }
 
     private void readAll(HistoryRelease reader) {
@@ -220,15 +262,53 @@ final class HistoryRun {
                 () -> entity(shard, reader, key)
                         .call(reader.readState(), Once.key("result"))
                         .join()));
+        readTimersAndTasks(reader);
         for (Event event : events) {
             compare(
                     "an event",
                     event.value,
                     reader,
-                    reader.equals(current) && event.value.release >= reader.oldest && !model.reusesName(0),
+                    reader.equals(current)
+                            && event.value.release >= reader.oldest
+                            && !model.reusesName(0)
+                            && !model.repeatsLayout(0),
                     false,
                     () -> reader.topic.codec().decode(shard.machine.convertEvent(reader.topic, event.bytes)));
         }
+    }
+
+    private void readTimersAndTasks(HistoryRelease reader) {
+        ShardSchemas schemas = shard.machine.state().schemas;
+        int count = 0;
+        for (var row : shard.machine.rows()) {
+            Value value = row.key()[0] == RowKeys.OWNED ? states.get(RowKeys.entityOf(row.key())) : null;
+            if (value != null && RowKeys.isTimer(row.key())) {
+                count++;
+                compare(
+                        "a timer",
+                        value,
+                        reader,
+                        reader.number >= oldest,
+                        false,
+                        () -> HistoryRelease.component(
+                                schemas.decodeRequest(RowValueFormats.TIMER
+                                        .decode(row.value())
+                                        .command()),
+                                0));
+            } else if (value != null && RowKeys.isTask(row.key())) {
+                count++;
+                // An older release lets a renamed task wait.
+                boolean isKnown = model.suffixes.get(value.release) <= reader.number;
+                compare(
+                        "a task",
+                        value,
+                        reader,
+                        reader.number >= oldest && isKnown,
+                        false,
+                        () -> schemas.decodeTaskInput(StoredTask.CODEC.decode(row.value())));
+            }
+        }
+        require(count == 2 * states.size(), "a timer or task is missing");
     }
 
     private void migrate() throws IOException {
@@ -279,12 +359,13 @@ final class HistoryRun {
     private void useCopy() throws IOException {
         if (copy != null && copy.release.number >= oldest && random.nextBoolean()) {
             RedeployableShard other = new RedeployableShard(shard);
-            boolean isBackup = random.nextBoolean();
+            // A backup does not show whether it is from before a function, or from after the return to its layout.
+            boolean isBackup = random.nextBoolean() && !model.repeatsLayout(copy.release.number);
             if (isBackup) {
                 other.machine = copy.backup;
             }
             String refusal = tryDeploy(other, current);
-            boolean isCovered = !isBackup || copy.release.oldest >= oldest;
+            boolean isCovered = !isBackup || (copy.release.oldest >= oldest && !model.repeatsLayout(oldest));
             require(refusal.isEmpty() || !isCovered, "a backup is refused: " + refusal);
             try {
                 if (!isBackup) {
@@ -292,7 +373,7 @@ final class HistoryRun {
                 }
             } catch (IOException | RuntimeException e) {
                 require(
-                        (model.hasFunctionWithoutNewName()
+                        ((model.hasFunctionWithoutNewName() || model.repeatsLayout(0))
                                         && e.toString().matches(".*(may have been migrated|is not determined).*"))
                                 || model.reusesName(copy.release.oldest),
                         "an import is refused: " + e);
@@ -333,8 +414,8 @@ final class HistoryRun {
         String subject = what + " of release " + value.release + " in " + reader;
         try {
             Map<Integer, Long> actual = reader.parse(read.get());
-            if (expected != null && (what.equals("a copy") || what.startsWith("an old"))) {
-                // Without the shard's history, a number that was added and then boxed is null instead of 0.
+            if (expected != null && what.equals("a copy")) {
+                // A copy and its reader are the same whether a field was added as a box, or was boxed later.
                 expected.entrySet()
                         .removeIf(field -> field.getValue() == 0
                                 && !actual.containsKey(field.getKey())

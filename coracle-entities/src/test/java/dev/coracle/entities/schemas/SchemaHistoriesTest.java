@@ -19,16 +19,17 @@ class SchemaHistoriesTest {
         long first = Long.getLong("coracle.seed", 0);
         long end = first + Long.getLong("coracle.seeds", 200);
         System.out.println("SchemaHistoriesTest: seeds " + first + " to " + (end - 1));
-        List<Long> failed = LogOutputSuppressor.during(() -> LongStream.range(first, end)
-                .filter(seed -> fails(seed, folder))
+        List<Long> failed = LongStream.range(first, end)
+                .parallel()
+                .filter(seed -> LogOutputSuppressor.during(() -> fails(seed, folder)))
                 .boxed()
-                .toList());
+                .toList();
         assertThat(failed).as("the failed seeds").isEmpty();
     }
 
     private static boolean fails(long seed, Path folder) {
         try {
-            new HistoryRun(seed, folder.resolve("accounts.schema")).run();
+            new HistoryRun(seed, folder.resolve(seed + ".schema")).run();
             return false;
         } catch (AssertionError | IOException | RuntimeException failure) {
             System.out.println("Seed " + seed + " has failed: " + failure);

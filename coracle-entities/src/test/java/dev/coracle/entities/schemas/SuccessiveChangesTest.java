@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.coracle.effects.Once;
 import dev.coracle.entities.EntityRef;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.Table;
@@ -25,8 +26,11 @@ import dev.coracle.entities.schemas.AccountVersions.Limited;
 import dev.coracle.entities.schemas.AccountVersions.LimitedPair;
 import dev.coracle.entities.schemas.AccountVersions.Mixed;
 import dev.coracle.entities.schemas.AccountVersions.Named;
+import dev.coracle.entities.schemas.AccountVersions.NamedResult;
 import dev.coracle.entities.schemas.AccountVersions.NoCheque;
 import dev.coracle.entities.schemas.AccountVersions.Pair;
+import dev.coracle.entities.schemas.AccountVersions.Reordered;
+import dev.coracle.entities.schemas.AccountVersions.ReorderedResult;
 import dev.coracle.entities.schemas.AccountVersions.Small;
 import dev.coracle.entities.schemas.AccountVersions.ThreePots;
 import dev.coracle.entities.schemas.AccountVersions.TwoPots;
@@ -236,9 +240,104 @@ class SuccessiveChangesTest {
         EntityType<Small.Account> texts = Small.BARE
                 .tables(Table.of("prices", Long.class, String.class), Table.of("stock", Long.class, String.class))
                 .migrate(Long.class, String.class, cents -> cents + " cents");
-        assertThat(shard.tryDeploy(texts)).contains(".migrate(Integer.class, String.class");
+        assertThat(shard.tryDeploy(texts)).contains(".migrateTable(TABLE, Integer.class, String.class");
         deploy(texts.migrate(Integer.class, String.class, count -> count + " pieces"));
         assertThat(new String(shard.exportFile(), UTF_8)).contains("5 cents", "3 pieces");
+    }
+
+    @Test
+    void tablesWithTheSameTypesDoNotShareAFunction() throws IOException {
+        deploy(Small.BARE.tables(
+                Table.of("prices", Long.class, Integer.class), Table.of("stock", Long.class, Integer.class)));
+        shard.importFile("""
+    {"kind":"state","key":"a","state":{"amount":1}}
+    {"kind":"row","key":"a","table":"prices","rowKey":1,"value":5}
+    {"kind":"row","key":"a","table":"stock","rowKey":1,"value":3}
+    """.getBytes(UTF_8));
+        Table<Long, Long> prices = Table.of("prices", Long.class, Long.class);
+        var wide = Small.BARE.tables(prices, Table.of("stock", Long.class, Long.class));
+        assertThat(shard.tryDeploy(wide.migrate(Integer.class, Long.class, euros -> euros * 100L)))
+                .contains("migrateTable");
+        deploy(wide.migrateTable(prices, Integer.class, Long.class, euros -> euros * 100L));
+        assertThat(new String(shard.exportFile(), UTF_8)).contains("\"value\":500}", "\"value\":3}");
+        assertThat(shard.tryDeploy(wide)).contains("was deleted");
+        Table<Long, String> labels = Table.of("prices", Long.class, String.class);
+        Table<Long, String> stock = Table.of("stock", Long.class, String.class);
+        deploy(Small.BARE
+                .tables(labels, stock)
+                .migrateTable(labels, Integer.class, Long.class, euros -> euros * 100L)
+                .migrateTable(labels, Long.class, String.class, cents -> cents + " cents")
+                .migrateTable(stock, Long.class, String.class, count -> count + " pieces"));
+        assertThat(new String(shard.exportFile(), UTF_8)).contains("\"500 cents", "\"3 pieces");
+    }
+
+    @Test
+    void aRollbackWithoutATableDoesNotForgetItsFunction() {
+        deploy(Small.BARE);
+        deploy(Small.BARE.tables(Table.of("prices", Long.class, Integer.class)));
+        var wide = Small.BARE.tables(Table.of("prices", Long.class, Long.class));
+        deploy(wide.migrate(Integer.class, Long.class, euros -> euros * 100L));
+        deploy(Small.BARE);
+        assertThat(shard.tryDeploy(wide)).contains("was deleted");
+    }
+
+    @Test
+    void aRollbackRefusesAResultWhoseRenameWasDeleted() {
+        deploy(NamedResult.BARE);
+        deploy(ReorderedResult.BARE.renamedField(Reordered.Account.class, "name", "holder"));
+        migrate();
+        deploy(ReorderedResult.BARE)
+                .call(new ReorderedResult.Open(), Once.key("k"))
+                .join();
+        assertThatThrownBy(() -> deploy(NamedResult.BARE)
+                        .call(new NamedResult.Open(), Once.key("k"))
+                        .join())
+                .hasMessageContaining("Account.name was deleted");
+    }
+
+    @Test
+    void anImportUsesWhatItsShardKnowsAboutARetiredSchema() throws IOException {
+        RedeployableShard source = new RedeployableShard();
+        source.deploy(Small.BARE)
+                .of("a")
+                .call(new Small.Put(new Small.Account(5)))
+                .join();
+        byte[] file = source.exportFile();
+        deploy(Small.BARE);
+        deploy(Wide.TYPE);
+        migrate();
+        deploy(Limited.BARE);
+        assertThatThrownBy(() -> shard.importFile(file)).hasMessageContaining("was deleted");
+    }
+
+    @Test
+    void aRetiredSchemaKeepsTheDefaultOfAFieldThatIsAddedAndBoxedLater() {
+        deploy(Small.BARE);
+        deploy(Wide.BARE);
+        migrate();
+        deploy(Limited.BARE);
+        EntityRef<Boxed.Account> account = deploy(Boxed.BARE);
+        caller(Small.BARE).call(new Small.Put(new Small.Account(5))).join();
+        assertThat(account.find().join()).contains(new Boxed.Account(5, 0));
+    }
+
+    @Test
+    void anOlderLeaderRefusesACommandThatHasReturnedToAnEarlierLayout() {
+        deploy(Cents.TYPE);
+        var back = Euros.BARE.migrate(Cents.Account.class, old -> new Euros.Account(old.cents() / 100));
+        assertThatThrownBy(() ->
+                        caller(back).call(new Euros.Put(new Euros.Account(5))).join())
+                .hasMessageContaining("migrated by a newer version");
+    }
+
+    @Test
+    void functionsThatKeepTheNamesCannotLeadBackToTheirInput() {
+        record Former(int amount) {}
+        deploy(Wide.TYPE);
+        assertThat(shard.tryDeploy(Small.BARE
+                        .migrate(Former.class, Wide.Account.class, old -> new Wide.Account(old.amount * 100L))
+                        .migrate(Wide.Account.class, old -> new Small.Account((int) old.amount()))))
+                .contains("cannot be told apart");
     }
 
     @Test

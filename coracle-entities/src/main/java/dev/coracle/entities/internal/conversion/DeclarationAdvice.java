@@ -8,7 +8,8 @@ final class DeclarationAdvice {
 
     static String migrate(SchemaTypeNode from, SchemaTypeNode to, @Nullable SchemaTypeNode owner) {
         if (owner == null && from.isScalar()) {
-            return "Add .migrate(" + from.name + ".class, " + to.name + ".class, old -> ...). If a table has " + to.name
+            return "Add .migrate(" + from.name + ".class, " + to.name
+                    + ".class, old -> ...), or use migrateTable for a table. If a table has " + to.name
                     + " values, that function converts only rows, so convert other values to a record";
         }
         String name = (owner == null ? to : owner).name;

@@ -28,8 +28,16 @@ public record DeclaredSchemaChanges(
     public static final DeclaredSchemaChanges NONE =
             new DeclaredSchemaChanges(List.of(), Map.of(), Map.of(), List.of());
 
-    /** A function that converts the values of a former class. */
-    public record Migration(Class<?> source, Class<?> target, Function<Object, ?> function) {}
+    /**
+     * A function that converts the values of a former class.
+     *
+     * @param table the only table that the function converts, or the empty string
+     */
+    public record Migration(Class<?> source, Class<?> target, Function<Object, ?> function, String table) {
+        public Migration(Class<?> source, Class<?> target, Function<Object, ?> function) {
+            this(source, target, function, "");
+        }
+    }
 
     /** Declares the former name of a record's field or of an enum constant. */
     public DeclaredSchemaChanges renamedField(Class<?> owner, String formerName, String name) {
@@ -90,6 +98,10 @@ public record DeclaredSchemaChanges(
     public DeclaredSchemaChanges migration(Migration migration) {
         SchemaTypeNode source = NONE.typeOf(Codec.ofType(migration.source));
         SchemaTypeNode target = NONE.typeOf(Codec.ofType(migration.target));
+        if (!migration.table.isEmpty() && !(source.isScalar() && target.isScalar())) {
+            throw new IllegalArgumentException("migrateTable: " + source.name + " and " + target.name
+                    + " must be JDK types; use migrate for your own classes");
+        }
         if (source.hasSameStructure(target)) {
             throw new IllegalArgumentException(
                     "migrate: " + source.name + " and " + target.name
@@ -115,7 +127,14 @@ public record DeclaredSchemaChanges(
      * types.
      */
     public List<ValueMigration> resolveMigrations() {
+        return resolveMigrationsOf("");
+    }
+
+    /** Returns the functions that were declared for one table, and those whose input is an application's class. */
+    public List<ValueMigration> resolveMigrationsOf(String table) {
         List<ValueMigration> resolved = migrations.stream()
+                .filter(migration -> migration.table.equals(table)
+                        || !NONE.typeOf(Codec.ofType(migration.source)).isScalar())
                 .map(migration -> {
                     Codec.Shaped<@Nullable Object> source = Codec.ofType(migration.source);
                     Codec.Shaped<@Nullable Object> target = Codec.ofType(migration.target);

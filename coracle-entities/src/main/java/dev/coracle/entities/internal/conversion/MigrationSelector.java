@@ -48,9 +48,10 @@ final class MigrationSelector {
             List<ValueMigration> rest = paths.get(i);
             for (ValueMigration migration : migrations) {
                 // A value that lists a function has passed the earlier ones, unless they have the same signature.
-                boolean isOpen =
-                        !hasPassed(migration) && (rest.isEmpty() || !isListed(rest.get(0)) || isListed(migration));
-                if (isOpen && migration.produces(startOf(rest)) && seen.add(migration)) {
+                if (migration.produces(startOf(rest))
+                        && !hasPassed(migration)
+                        && (rest.isEmpty() || !isListed(rest.get(0)) || isListed(migration))
+                        && seen.add(migration)) {
                     paths.add(Stream.concat(Stream.of(migration), rest.stream()).toList());
                 }
             }
@@ -91,6 +92,10 @@ final class MigrationSelector {
             return new Selection(copies.get(0), false);
         }
         if (recorded.isEmpty()) {
+            List<List<ValueMigration>> ambiguous = filter(fitting, path -> mayLieBetween(path.get(0)));
+            if (!ambiguous.isEmpty()) {
+                return new Selection(ambiguous.get(0), false);
+            }
             // A listed function remains a candidate only if an earlier function has the same signature.
             fitting = filter(
                     fitting,
@@ -203,7 +208,17 @@ final class MigrationSelector {
 
     /** If the written type has the listed signature itself, the writer may have meant an earlier function. */
     private boolean hasPassed(ValueMigration migration) {
-        return isListed(migration) && !from.signature().equals(migration.input().signature());
+        return isListed(migration)
+                && !from.signature().equals(migration.input().signature())
+                && !mayLieBetween(migration);
+    }
+
+    /** Returns true if two functions have the listed signature, and drops or renames lead the written type back to it. */
+    private boolean mayLieBetween(ValueMigration migration) {
+        return isListed(migration)
+                && sharesSignature(List.of(migration))
+                && !migration.input().fieldNames().containsAll(from.fieldNames())
+                && fits.test(from, migration.input());
     }
 
     private SchemaTypeNode startOf(List<ValueMigration> path) {

@@ -162,6 +162,21 @@ public final class SchemaToSchemaValueConverter {
         return !removedSubtypes.isEmpty();
     }
 
+    /** Returns the functions that convert the application's class with this name, unless it has several routes. */
+    public List<ValueMigration> functionsOf(String typeName) {
+        return paths.entrySet().stream()
+                .filter(path -> path.getKey().get(0).name.equals(typeName)
+                        && steps.containsKey(path.getKey())
+                        && !hasSeveralRoutes(typeName))
+                .flatMap(path -> path.getValue().stream())
+                .toList();
+    }
+
+    public boolean sharesFunctionWith(SchemaToSchemaValueConverter other) {
+        return !Collections.disjoint(
+                routeOf(writer, reader).functions, other.routeOf(other.writer, other.reader).functions);
+    }
+
     public boolean hasFunctionFor(SchemaTypeNode result) {
         return paths.values().stream()
                 .anyMatch(path -> path.get(path.size() - 1).produces(result));
@@ -215,8 +230,7 @@ public final class SchemaToSchemaValueConverter {
 
     private Step newStep(SchemaTypeNode from, SchemaTypeNode to, @Nullable SchemaTypeNode owner, String place) {
         convertedTypes.add(from.name);
-        MigrationSelector selector = new MigrationSelector(
-                from, to, migrations, (written, input) -> fits(written, input, Mode.DECLARED_ONLY));
+        MigrationSelector selector = selector(from, to);
         MigrationSelector.Selection selection = selector.select(migration -> isRecordedFor(from, migration));
         if (!selection.isDetermined()) {
             SchemaTypeNode input = selection.path().get(0).input();
@@ -244,6 +258,11 @@ public final class SchemaToSchemaValueConverter {
         return byName(from, to, owner, place);
     }
 
+    private MigrationSelector selector(SchemaTypeNode from, SchemaTypeNode to) {
+        return new MigrationSelector(
+                from, to, migrations, (written, input) -> fits(written, input, Mode.DECLARED_ONLY));
+    }
+
     private boolean isRecordedFor(SchemaTypeNode from, ValueMigration migration) {
         return facts.functions().containsKey(from.name)
                 && migration.key().equals(facts.functions().get(from.name))
@@ -264,10 +283,11 @@ public final class SchemaToSchemaValueConverter {
 
     private void noteIfPossiblyNewer(SchemaTypeNode from, SchemaTypeNode to) {
         boolean mayBeInput = from.mayBeMigratedFrom(to);
-        boolean mayBeNextOutput = to.hasAmbiguousSignature()
+        boolean mayBeNextOutput = from.hasFunctions()
                 && from.migratedFrom.contains(to.signature())
-                && (!fits(from, to, Mode.DECLARED_ONLY)
-                        || !ValueMigration.keyOf(from).equals(ValueMigration.keyOf(to)));
+                && (!from.fieldNames().equals(to.fieldNames())
+                        || !ValueMigration.keyOf(from).equals(ValueMigration.keyOf(to))
+                        || (to.hasAmbiguousSignature() && !fits(from, to, Mode.DECLARED_ONLY)));
         if (from.kind.equals(to.kind) && (mayBeInput || mayBeNextOutput) && !from.hasSameStructure(to)) {
             possiblyNewer.add(from.describe()
                     + " may have been migrated by a newer version. Finish the upgrade, or restore the migrate declaration for "
@@ -535,6 +555,13 @@ public final class SchemaToSchemaValueConverter {
             possiblyNewer.add(DeclarationAdvice.beforeOrAfterFunction(from, to));
         } else if (from.hasFunctionUnknownTo(input)) {
             noteIfPossiblyNewer(from, to);
+        }
+        if (from.migratedFrom.contains(to.signature())) {
+            // A newer version may have converted the reader's type back to the layout of this function's input.
+            noteIfPossiblyNewer(from, to);
+        }
+        if (input.hasFunctionUnknownTo(from) && selector(from, input).mayPrecedeFunction()) {
+            possiblyOlder.add(DeclarationAdvice.beforeOrAfterFunction(from, to));
         }
         paths.put(List.of(from, to), path);
         functions.putIfAbsent(from.name, path.get(0).key());

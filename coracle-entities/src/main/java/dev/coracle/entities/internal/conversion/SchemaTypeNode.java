@@ -287,6 +287,7 @@ public final class SchemaTypeNode {
         if (known != null) {
             return known;
         }
+        union.migratedFrom.addAll(other.migratedFrom);
         List<Field> left = new ArrayList<>(fields);
         for (Field field : other.fields) {
             Field own = isChoice() ? field(field.name) : left.isEmpty() ? null : left.get(0);

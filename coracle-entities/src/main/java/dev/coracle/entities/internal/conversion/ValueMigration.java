@@ -2,6 +2,7 @@ package dev.coracle.entities.internal.conversion;
 
 import dev.coracle.Codec;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
@@ -73,6 +74,21 @@ public record ValueMigration(
     /** Returns true if this function can convert a subtype that a sealed interface no longer permits. */
     public boolean isForRemovedSubtype() {
         return target.type.kind.equals(SchemaTypeNode.SEALED) && !input.kind.equals(SchemaTypeNode.SEALED);
+    }
+
+    /** Returns true if this function's results have the schema of an earlier function's input, and would pass it again. */
+    public boolean returnsToInputOf(List<ValueMigration> functions) {
+        List<ValueMigration> earlier = new ArrayList<>(List.of(this));
+        for (int i = 0; i < earlier.size() && target.type.hasAmbiguousSignature(); i++) {
+            SchemaTypeNode type = earlier.get(i).input;
+            if (type.hasSameStructure(target.type)) {
+                return true;
+            }
+            earlier.addAll(functions.stream()
+                    .filter(each -> each.produces(type) && !earlier.contains(each))
+                    .toList());
+        }
+        return false;
     }
 
     public boolean produces(SchemaTypeNode type) {

@@ -33,6 +33,9 @@ public record SchemaHistory(
     public static final String KEY = "key of ";
     public static final String TASK = "task ";
 
+    /** Precedes a topic's name, and occurs only in the file of {@code checkSchema}. */
+    public static final String EVENT = "event of ";
+
     /**
      * A schema for one kind of value (role), such as the state.
      *

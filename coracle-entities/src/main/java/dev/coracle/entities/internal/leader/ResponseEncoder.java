@@ -46,7 +46,7 @@ record ResponseEncoder(
         }
         String name = EntityRequestTypeRegistry.classOf(request);
         String untaggedName = caller.schema() == 0 ? name : schemas.untaggedNameOf(request);
-        SchemaVersion.RequestClass own = schemas.own.classNamed(name);
+        SchemaVersion.RequestClass own = schemas.recorded().classNamed(name);
         return new ResponseEncoder(
                         schemas, caller, SchemaHistory.RESULT + untaggedName, own == null ? null : own.result())
                 .answer(result);

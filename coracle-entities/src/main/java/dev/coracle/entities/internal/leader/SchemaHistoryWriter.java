@@ -42,8 +42,6 @@ final class SchemaHistoryWriter {
      */
     private static final long EMPTY_SEARCH_MILLIS = 3000;
 
-    private static final long LEVEL_POLL_MILLIS = 1000;
-
     private final ShardSchemas schemas;
     private final String group;
 
@@ -67,10 +65,6 @@ final class SchemaHistoryWriter {
     boolean isRecorded(Turn<?, ?> turn) {
         RecordedSchemas recorded = schemas.recorded();
         schemas.events.setLevel(turn.requiredLevel());
-        if (schemas.events.awaitsLevel()) {
-            // Raising the level wakes no shard. An idle one must still record its events' schemas before they change.
-            turn.wakeAt(turn.now().plusMillis(LEVEL_POLL_MILLIS));
-        }
         if (recorded.history.current() != schemas.own.id || !schemas.events.isRecorded()) {
             return false;
         }

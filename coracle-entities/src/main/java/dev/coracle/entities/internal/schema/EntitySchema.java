@@ -1,5 +1,6 @@
 package dev.coracle.entities.internal.schema;
 
+import dev.coracle.effects.Topic;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.Table;
 import dev.coracle.entities.Task;
@@ -177,10 +178,15 @@ public final class EntitySchema<S> implements EntityType<S> {
         return keyTime;
     }
 
+    /** Returns a version whose roles include the events of the given topics. */
+    public SchemaVersion versionWith(List<Topic<?>> topics) {
+        return new SchemaVersion(this, declarations, topics);
+    }
+
     public SchemaVersion version() {
         SchemaVersion known = version;
         if (known == null) {
-            known = new SchemaVersion(this, declarations);
+            known = versionWith(List.of());
             version = known;
         }
         return known;

@@ -33,6 +33,9 @@ public final class RecordedSchemas {
     /** Maps each table's current name to its stored name, which is the name used in its row keys. */
     private final Map<String, String> storedNames = new TreeMap<>();
 
+    /** Maps the name that a newer version has given to a request class to the running version's name. */
+    private final Map<String, String> newerClassNames = new HashMap<>();
+
     public RecordedSchemas(SchemaVersion own, SchemaHistory history, Map<Long, ValueSchema> schemas) {
         this.own = own;
         this.history = history;
@@ -41,6 +44,18 @@ public final class RecordedSchemas {
                 .filter(Entry::isUntagged)
                 .forEach(entry -> untagged.put(entry.role(), schemaOf(entry)));
         assignStoredNames();
+        history.entries().stream()
+                .filter(entry -> entry.isLive() && entry.role().startsWith(SchemaHistory.REQUEST))
+                .flatMap(entry -> schemaOf(entry).type.fields.stream())
+                .filter(request -> own.classNamed(request.name()) == null)
+                .forEach(request -> request.formerNames().stream()
+                        .filter(former -> own.requests.schema.type.field(former) != null)
+                        .forEach(former -> newerClassNames.putIfAbsent(request.name(), former)));
+    }
+
+    /** Returns the running version's class for the name that a request has in any version, or null. */
+    public SchemaVersion.@Nullable RequestClass classNamed(String name) {
+        return own.classNamed(newerClassNames.getOrDefault(name, name));
     }
 
     static RecordedSchemas empty(SchemaVersion own) {
@@ -151,8 +166,11 @@ public final class RecordedSchemas {
             return own.inputOfTask(task);
         }
         if (role.startsWith(SchemaHistory.RESULT)) {
-            SchemaVersion.RequestClass request = own.classNamed(role.substring(SchemaHistory.RESULT.length()));
+            SchemaVersion.RequestClass request = classNamed(role.substring(SchemaHistory.RESULT.length()));
             return request == null ? null : request.result();
+        }
+        if (role.startsWith(SchemaHistory.EVENT)) {
+            return own.checkedTopics.get(role.substring(SchemaHistory.EVENT.length()));
         }
         return role.equals(SchemaHistory.STATE) ? own.state : own.requests;
     }
@@ -202,6 +220,16 @@ public final class RecordedSchemas {
                                         .anyMatch(role -> role != null && role.addsFunctionFor(type)));
     }
 
+    /** Returns true if the running version is new to the shard, and moves fields of a stored record that an event has too. */
+    boolean movesFieldsOf(ValueSchema event) {
+        return !history.versions().contains(own.id)
+                && event.type.reachableTypes().stream()
+                        .filter(type -> type.kind.equals(SchemaTypeNode.RECORD))
+                        .anyMatch(type -> history.entries().stream()
+                                .map(entry -> historyOf(entry.role()))
+                                .anyMatch(role -> role != null && role.movesFieldsOf(type)));
+    }
+
     private boolean isStored(SchemaTypeNode type) {
         return own.roles(this::storedName).stream()
                 .filter(SchemaVersion.Role::isStored)
@@ -220,7 +248,8 @@ public final class RecordedSchemas {
     private String currentRole(String role) {
         String name = classOf(role);
         if (name != null) {
-            return role.substring(0, role.length() - name.length()) + own.currentName(name);
+            return role.substring(0, role.length() - name.length())
+                    + newerClassNames.getOrDefault(name, own.currentName(name));
         }
         String task = taskOf(role);
         TaskDefinition<?, ?> type = task == null ? null : own.taskNamed(task);
@@ -348,6 +377,15 @@ public final class RecordedSchemas {
      */
     private Entry withNeeds(Entry entry) {
         RoleHistory role = entry.isLive() || !entry.isUntagged() ? historyOf(entry.role()) : null;
+        if (role != null && !entry.isLive()) {
+            return checkOfRetired(role).updated(entry);
+        }
+        if (role == null
+                && classOf(entry.role()) == null
+                && declarationsFor(entry).isEmpty()) {
+            // A rollback lacks the table or task type, whose values still need their declarations.
+            return entry;
+        }
         return new Entry(
                 entry.role(),
                 entry.schemaId(),
@@ -355,6 +393,10 @@ public final class RecordedSchemas {
                 entry.isLive(),
                 entry.isLive() ? List.copyOf(declarationsFor(entry)) : entry.declarations(),
                 role == null ? entry.notes() : role.notesOf(entry));
+    }
+
+    DeferredSchemaCheck checkOfRetired(RoleHistory role) {
+        return new DeferredSchemaCheck(role, own.id, this::declarationsFor, Entry::isLive);
     }
 
     private boolean canExtend(String role, ValueSchema untaggedSchema) {

@@ -25,12 +25,12 @@ final class RoleHistory {
     private final List<Entry> entries;
     private final Function<Entry, ValueSchema> schemas;
     private final VersionedCodec codec;
-    private final long ownId;
+    final long ownId;
     private final Mode mode;
     private final boolean hasLedBefore;
 
     /** The schema of the shard's most recent leader. */
-    private final @Nullable Entry previous;
+    final @Nullable Entry previous;
 
     /** The functions that the running version applies to the previous schema. */
     private final Map<String, String> newFunctions = new HashMap<>();
@@ -93,7 +93,9 @@ final class RoleHistory {
                         && (entry.isLive()
                                 || !entry.isUntagged()
                                 || !entry.declarations().isEmpty()))
-                .max(Comparator.comparing(Entry::isLive).thenComparing(entry -> !entry.isUntagged()))
+                .max(Comparator.comparing(Entry::isLive)
+                        .thenComparing(entry -> !entry.isUntagged())
+                        .thenComparingInt(entry -> entry.isLive() ? 0 : entries.indexOf(entry)))
                 .orElse(null);
     }
 
@@ -128,30 +130,34 @@ final class RoleHistory {
     }
 
     /**
-     * Describes how the running version would read a schema differently from earlier versions.
+     * Describes how the running version would read a live schema differently from earlier versions.
      *
      * @param declared the declarations that the running version uses for the schema
      */
     List<String> inconsistenciesOf(Entry entry, Set<String> declared) {
-        SchemaToSchemaValueConverter conversion = conversionOf(entry);
-        SchemaNotes notes = new SchemaNotes(entry.notes());
-        List<String> problems = new ArrayList<>();
-        Set<String> satisfied = new HashSet<>(declared);
-        if (previous != null && entry.isLive() && !entry.equals(previous) && conversion.problems.isEmpty()) {
-            ConversionConsistencyCheck check = compareWith(previous, entry, notes);
-            problems.addAll(check.problems);
-            satisfied.addAll(check.restoredNames);
-        }
-        problems.addAll(deletedDeclarationsOf(entry, satisfied, entry.isLive()));
-        return problems;
+        boolean isComparable = conversionOf(entry).problems.isEmpty();
+        return inconsistenciesOf(entry, previous != null && isComparable ? previous : entry, declared, true);
     }
 
     /**
-     * Describes the declarations that earlier versions used for a schema, and that the running version lacks.
+     * Describes how the running version would read a schema differently from the version of {@code reader}.
      *
      * @param isChecked whether each deployment so far had to read the schema consistently
      */
-    List<String> deletedDeclarationsOf(Entry entry, Set<String> declared, boolean isChecked) {
+    List<String> inconsistenciesOf(Entry entry, Entry reader, Set<String> declared, boolean isChecked) {
+        List<String> problems = new ArrayList<>();
+        Set<String> satisfied = new HashSet<>(declared);
+        if (!entry.equals(reader)) {
+            ConversionConsistencyCheck check = compareWith(reader, entry, new SchemaNotes(entry.notes()));
+            problems.addAll(check.problems);
+            satisfied.addAll(check.restoredNames);
+        }
+        problems.addAll(deletedDeclarationsOf(entry, satisfied, isChecked));
+        return problems;
+    }
+
+    /** Describes the declarations that earlier versions used for a schema, and that the running version lacks. */
+    private List<String> deletedDeclarationsOf(Entry entry, Set<String> declared, boolean isChecked) {
         SchemaToSchemaValueConverter conversion = conversionOf(entry);
         SchemaNotes notes = new SchemaNotes(entry.notes());
         List<String> problems = new ArrayList<>();
@@ -161,6 +167,8 @@ final class RoleHistory {
             if (!conversion.convertedTypes.contains(type.name) && conversion.problems.isEmpty()) {
                 // The type occurs only in dropped fields.
                 satisfied.add(type.name);
+            } else if (!isChecked && usesLaterFunction(conversion, notes, type.name)) {
+                problems.add(SchemaChangeCheck.deleted("migrate declaration for " + type.describe()));
             } else if (function != null
                     && (entry.declarations().contains(type.name)
                             || isNewerThanPrevious(notes)
@@ -187,11 +195,15 @@ final class RoleHistory {
         return problems;
     }
 
-    /** Returns the fields of a schema that the running version has renamed back to their original names. */
-    Set<String> restoredNamesOf(Entry entry) {
-        return previous == null || entry.declarations().isEmpty()
-                ? Set.of()
-                : compareWith(previous, entry, new SchemaNotes(entry.notes())).restoredNames;
+    /** Returns true if a type would pass the same functions as a later one, which has returned to its layout. */
+    private boolean usesLaterFunction(SchemaToSchemaValueConverter conversion, SchemaNotes notes, String type) {
+        return !conversion.functionsOf(type).isEmpty()
+                && entries.stream()
+                        .filter(later -> notes.typesReplacedBy(new SchemaNotes(later.notes()).generation)
+                                .contains(type))
+                        .map(this::conversionOf)
+                        .anyMatch(later -> later.exactInputs.contains(type)
+                                && later.functionsOf(type).equals(conversion.functionsOf(type)));
     }
 
     private boolean isNewerThanPrevious(SchemaNotes notes) {
@@ -219,6 +231,17 @@ final class RoleHistory {
         return previous != null && conversionOf(previous).hasFunctionFor(type);
     }
 
+    /** Returns true if this role contains a type, and the previous schema has other positions for that type's fields. */
+    boolean movesFieldsOf(SchemaTypeNode type) {
+        List<SchemaTypeNode> former =
+                previous == null ? List.of() : schemas.apply(previous).type.typesNamed(type.name);
+        return !former.isEmpty()
+                && codec.schema.type.typesNamed(type.name).stream().anyMatch(type::hasSameStructure)
+                && former.stream()
+                        .noneMatch(each ->
+                                new SchemaToSchemaValueConverter(each, type, Mode.STRICT, List.of()).isPositional());
+    }
+
     boolean isPrevious(Entry entry) {
         return entry.equals(previous);
     }
@@ -227,6 +250,7 @@ final class RoleHistory {
     List<String> ownNotes() {
         SchemaNotes notes = new SchemaNotes(isNewSchema ? List.of() : own.encode());
         notes.generation = ownGeneration;
+        notes.readers.clear();
         notes.unknownFields.clear();
         return notes.encode();
     }
@@ -252,9 +276,15 @@ final class RoleHistory {
             notes.unknownFields.addAll(conversion.unknownFields);
             notes.functions.putAll(conversion.functions);
             if (conversion.problems.isEmpty()) {
-                notes.addedFields.putAll(conversion.addedFields);
                 notes.renames.addAll(conversion.assumedRenames.values());
             }
+        }
+        if (conversion.problems.isEmpty()) {
+            notes.addedFields.putAll(conversion.addedFields);
+        }
+        if (mode == Mode.LENIENT) {
+            notes.formerFields.addAll(conversion.assumedRenames.keySet());
+            conversion.declarations.stream().filter(name -> name.contains(".")).forEach(notes.formerFields::add);
         }
         return notes.encode();
     }

@@ -2,6 +2,7 @@ package dev.coracle.entities.internal.schema;
 
 import dev.coracle.entities.internal.conversion.ReplacedField;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
+import dev.coracle.entities.internal.conversion.SchemaTypeNode;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.SchemaHistory;
 import dev.coracle.entities.internal.format.SchemaHistory.Entry;
@@ -11,13 +12,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Checks whether the running version of an entity type can read values that were stored with the recorded schemas. */
 record SchemaChangeCheck(RecordedSchemas recorded) {
     /** Describes each schema change that the application has not declared, and the declaration that it must add. */
     List<String> undeclaredChanges() {
-        return recorded.history.entries().stream()
-                .flatMap(entry -> problemsOf(entry).stream())
+        Stream<String> cycles = recorded.own.sharedMigrations.stream()
+                .filter(function -> !recorded.isEmpty() && function.returnsToInputOf(recorded.own.sharedMigrations))
+                .map(
+                        function -> function.target().type.describe()
+                                + " has the same fields as the input of an earlier function, so their values cannot be told apart. Rename the field whose meaning changes");
+        return Stream.concat(cycles, recorded.history.entries().stream().flatMap(entry -> problemsOf(entry).stream()))
                 .distinct()
                 .toList();
     }
@@ -87,10 +93,13 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
             problems.add("The class of the " + entry.role() + " has changed. Add a table with another name");
         } else {
             problems.addAll(conversion.problems);
-            if (table != null && usesFunctionOfAnotherTable(entry, conversion)) {
-                problems.add("The " + entry.role() + " would pass the function of another table. Add .migrate("
-                        + recorded.schemaOf(entry).type + ".class, "
-                        + Objects.requireNonNull(recorded.codecOf(entry.role())).schema.type + ".class, old -> ...)");
+            if (table != null && sharesFunction(entry, conversion)) {
+                SchemaTypeNode current = Objects.requireNonNull(recorded.codecOf(entry.role())).schema.type;
+                problems.add("The " + entry.role() + " would pass the same function as another table. "
+                        + (current.isScalar()
+                                ? "Replace it for each table that needs one with .migrateTable(TABLE, "
+                                : "Add .migrate(")
+                        + recorded.schemaOf(entry).type + ".class, " + current + ".class, old -> ...)");
             }
             // A new field in the position of a missing one is normally assumed to be a rename. Report a problem instead
             // if the old field is missing because of a rollback, since the two fields are then unrelated.
@@ -107,19 +116,30 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
         return problems;
     }
 
-    /** Returns true if a table's numbers fit a function only when widened, and another table has exactly its input. */
-    private boolean usesFunctionOfAnotherTable(Entry rows, SchemaToSchemaValueConverter conversion) {
-        return recorded.schemaOf(rows).type.isScalar()
+    /**
+     * Returns true if a table of JDK values would start to use a function that converts another table too. Tables may
+     * share a function that returns an application's class, provided that they have exactly its input.
+     */
+    private boolean sharesFunction(Entry rows, SchemaToSchemaValueConverter conversion) {
+        boolean hasJdkResult = Objects.requireNonNull(recorded.codecOf(rows.role()))
+                .schema
+                .type
+                .isScalar();
+        return mayShareFunction(rows)
                 && Objects.requireNonNull(recorded.historyOf(rows.role())).isPrevious(rows)
-                && conversion.exactInputs.isEmpty()
+                && (hasJdkResult || conversion.exactInputs.isEmpty())
                 && recorded.history.entries().stream()
-                        .filter(other -> other.role().startsWith(SchemaHistory.ROW)
-                                && !other.role().equals(rows.role()))
+                        .filter(other ->
+                                mayShareFunction(other) && !other.role().equals(rows.role()))
                         .map(recorded::conversionOf)
                         .filter(Objects::nonNull)
-                        .anyMatch(other -> other.exactInputs.stream()
-                                .map(other.functions::get)
-                                .anyMatch(conversion.functions::containsValue));
+                        .anyMatch(other ->
+                                (hasJdkResult || !other.exactInputs.isEmpty()) && other.sharesFunctionWith(conversion));
+    }
+
+    private boolean mayShareFunction(Entry entry) {
+        return entry.role().startsWith(SchemaHistory.ROW)
+                && recorded.schemaOf(entry).type.isScalar();
     }
 
     static List<String> deletedDeclarations(Entry entry, Set<String> used) {

@@ -15,6 +15,8 @@ import org.slf4j.LoggerFactory;
  * replica may lead its shard. Thread-safe.
  */
 public final class SchemaDeploymentValidator {
+    static final int UNKNOWN_LEVEL = 0;
+
     private static final Logger LOG = LoggerFactory.getLogger(Entities.class);
 
     private final SchemaVersion own;
@@ -115,13 +117,13 @@ public final class SchemaDeploymentValidator {
                     + ". Upgrade all hosts with the previous types, run `coracle cluster require --level "
                     + SchemaTaggedValue.LEVEL + "`, and then deploy this change");
         }
-        List<String> topics =
-                isRollback || level >= EventSchemaHistory.LEVEL ? List.of() : events.topicsThatNeedTags(recorded);
+        List<String> topics = level == UNKNOWN_LEVEL || level >= EventSchemaHistory.LEVEL
+                ? List.of()
+                : events.topicsThatNeedTags(recorded, isRollback);
         if (!topics.isEmpty()) {
-            sentences.add(
-                    "Unpublished events of the topics " + topics + " would skip a new migrate function. Upgrade all"
-                            + " hosts with the previous types, run `coracle cluster require --level "
-                            + EventSchemaHistory.LEVEL + "`, and then deploy this change");
+            sentences.add("Unpublished events of the topics " + topics + " would be misread. Upgrade all"
+                    + " hosts with the previous types, run `coracle cluster require --level "
+                    + EventSchemaHistory.LEVEL + "`, and then deploy this change");
         }
         String subject = "the schema of the entity type \"" + own.typeName + "\" has changed. ";
         if (sentences.isEmpty()) {

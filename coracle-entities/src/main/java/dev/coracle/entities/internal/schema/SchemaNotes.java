@@ -16,6 +16,9 @@ import java.util.stream.Collectors;
  * Each note consists of words. Level 9 knows only the notes with one word, and ignores the others.
  */
 final class SchemaNotes {
+    /** A version of the application, and its schema for the same role. */
+    record Reader(long schemaId, long versionId) {}
+
     /** The fields, as {@code Type.field}, that the current version lacks because it was rolled back. */
     final Set<String> unknownFields = new TreeSet<>();
 
@@ -34,6 +37,12 @@ final class SchemaNotes {
     /** The undeclared renames that the shard has accepted. */
     final Set<ReplacedField> renames = new LinkedHashSet<>();
 
+    /** A result's fields, as {@code Type.field}, that any later version has renamed or dropped. */
+    final Set<String> formerFields = new TreeSet<>();
+
+    /** The latest versions that have passed the {@link DeferredSchemaCheck}, oldest first. */
+    final List<Reader> readers = new ArrayList<>();
+
     SchemaNotes(List<String> notes) {
         for (String note : notes) {
             String[] words = note.split(" ", -1);
@@ -43,6 +52,8 @@ final class SchemaNotes {
                 case "function/3" -> functions.put(words[1], words[2]);
                 case "added/3" -> addedFields.put(words[1], words[2]);
                 case "renamed/5" -> renames.add(new ReplacedField(words[1], words[2], words[3], words[4]));
+                case "former/2" -> formerFields.add(words[1]);
+                case "reader/3" -> readers.add(new Reader(Long.parseLong(words[1]), Long.parseLong(words[2])));
                 default -> unknownFields.add(note);
             }
         }
@@ -72,6 +83,8 @@ final class SchemaNotes {
         addedFields.forEach((field, type) -> notes.add("added " + field + " " + type));
         renames.forEach(field -> notes.add(
                 String.join(" ", "renamed", field.formerType(), field.formerName(), field.type(), field.name())));
+        formerFields.forEach(field -> notes.add("former " + field));
+        readers.forEach(reader -> notes.add("reader " + reader.schemaId + " " + reader.versionId));
         return notes;
     }
 }

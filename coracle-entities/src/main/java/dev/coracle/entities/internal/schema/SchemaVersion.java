@@ -2,6 +2,8 @@ package dev.coracle.entities.internal.schema;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.coracle.effects.SchemaRecordingStateMachine;
+import dev.coracle.effects.Topic;
 import dev.coracle.entities.Command;
 import dev.coracle.entities.internal.conversion.DeclaredSchemaChanges;
 import dev.coracle.entities.internal.conversion.SchemaTypeNode;
@@ -75,13 +77,16 @@ public final class SchemaVersion {
     private final DeclaredSchemaChanges declarations;
 
     /** The functions that apply wherever their result's class occurs. */
-    private final List<ValueMigration> sharedMigrations;
+    final List<ValueMigration> sharedMigrations;
 
     private final long[] requestSchemaIds;
     private final Map<Class<?>, VersionedCodec> events = new ConcurrentHashMap<>();
     private final Set<String> logged = ConcurrentHashMap.newKeySet();
 
-    SchemaVersion(EntitySchema<?> type, DeclaredSchemaChanges declarations) {
+    /** The codecs of the topics that were passed to {@code checkSchema}. Empty on a host. */
+    final Map<String, VersionedCodec> checkedTopics = new TreeMap<>();
+
+    SchemaVersion(EntitySchema<?> type, DeclaredSchemaChanges declarations, List<Topic<?>> topics) {
         List<ValueMigration> migrations = declarations.resolveMigrations();
         this.declarations = declarations;
         sharedMigrations = new ArrayList<>(migrations);
@@ -123,7 +128,10 @@ public final class SchemaVersion {
                     List.of(),
                     List.of());
             VersionedCodec rows = versioned.apply(table.values());
-            if (rows.schema.type.isScalar()) {
+            if (declarations.migrations().stream().anyMatch(each -> each.table().equals(table.name()))) {
+                List<ValueMigration> functions = declarations.resolveMigrationsOf(table.name());
+                rows = new VersionedCodec(rows.plain, rows.schema, functions, functions);
+            } else if (rows.schema.type.isScalar()) {
                 rows = new VersionedCodec(rows.plain, rows.schema, migrations, migrations);
             }
             tables.put(table.name(), new TableCodecs(keys, rows));
@@ -136,10 +144,22 @@ public final class SchemaVersion {
             tasks.put(task.name(), task);
             taskInputs.put(task.name(), versioned.apply(task.inputs()));
         }
+        for (Topic<?> topic : topics) {
+            VersionedCodec codec = eventsOf(topic);
+            if (codec == null) {
+                throw new IllegalArgumentException("topics: \"" + topic.name()
+                        + "\" does not use Codec.records, so it has no schema to check; leave it out");
+            }
+            checkedTopics.put(topic.name(), codec);
+        }
         StringBuilder all = new StringBuilder(formerTables.toString());
         roles(name -> name).forEach(role -> all.append(role.name).append(role.schema.id));
         formerTasks.forEach((former, name) -> all.append(former).append(name));
         migrations.forEach(each -> all.append(each.source().id).append(each.target().id));
+        declarations.migrations().stream()
+                .filter(each -> !each.table().isEmpty())
+                .forEach(each -> all.append(type.tableNamed(each.table()).name())
+                        .append(each.source().getName()));
         id = ValueSchema.hash(all.toString().getBytes(UTF_8));
     }
 
@@ -155,8 +175,14 @@ public final class SchemaVersion {
         }
     }
 
-    /** Returns a codec that applies the entity type's declarations to the events of a class. */
-    VersionedCodec eventsOf(Class<?> eventClass) {
+    /** Returns a codec that applies the entity type's declarations to a topic's events, or null if they are no records. */
+    @Nullable
+    VersionedCodec eventsOf(Topic<?> topic) {
+        Class<?> eventClass =
+                SchemaRecordingStateMachine.recordClassOf(topic.codec()).orElse(null);
+        if (eventClass == null) {
+            return null;
+        }
         return events.computeIfAbsent(eventClass, key -> {
             EntityValueCodec<?> plain = new EntityValueCodec<>("event", eventClass);
             return new VersionedCodec(
@@ -180,6 +206,7 @@ public final class SchemaVersion {
             roles.add(new Role(SchemaHistory.ROW + storedNames.apply(name), table.rows.schema, true));
         });
         taskInputs.forEach((name, input) -> roles.add(new Role(SchemaHistory.TASK + name, input.schema, true)));
+        checkedTopics.forEach((name, codec) -> roles.add(new Role(SchemaHistory.EVENT + name, codec.schema, true)));
         return roles;
     }
 

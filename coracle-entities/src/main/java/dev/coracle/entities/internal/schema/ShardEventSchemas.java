@@ -2,7 +2,9 @@ package dev.coracle.entities.internal.schema;
 
 import dev.coracle.effects.SchemaRecordingStateMachine;
 import dev.coracle.effects.Topic;
+import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter.Mode;
+import dev.coracle.entities.internal.conversion.SchemaTypeNode;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.EventSchemaHistory;
@@ -31,11 +33,52 @@ public final class ShardEventSchemas {
             RecordedSchemas values,
             EventSchemaHistory history,
             Map<Long, ValueSchema> schemas,
-            Map<String, TopicHistory> cache) {
+            Map<List<Object>, TopicHistory> cache) {
         TopicHistory of(String topic, VersionedCodec codec) {
             return cache.computeIfAbsent(
-                    topic,
-                    name -> new TopicHistory(name, history.topics().getOrDefault(name, List.of()), schemas, codec));
+                    List.of(topic, codec),
+                    key -> new TopicHistory(
+                            topic, history.topics().getOrDefault(topic, List.of()), schemas, codec, values));
+        }
+
+        long ownId(String topic, VersionedCodec codec) {
+            return history.topics().containsKey(topic) ? of(topic, codec).ownId : codec.schema.id;
+        }
+
+        /**
+         * Returns the ID of the schema of a topic's untagged events, or 0 if it is unknown. Events from before the history
+         * have the running version's schema, unless the stored values show that this version has changed it.
+         */
+        long untaggedId(String topic, VersionedCodec codec) {
+            Long id = history.untagged().get(topic);
+            if (id != null) {
+                return id;
+            }
+            boolean isUnchanged = history.topics().containsKey(topic)
+                    ? history.unrecordedVersion() == values.own.id
+                    : !values.addsFunctionFor(codec.schema) && !values.movesFieldsOf(codec.schema);
+            return isUnchanged ? ownId(topic, codec) : 0;
+        }
+
+        /** Returns a schema for both the stored untagged events and the running version's, or null if there is none. */
+        @Nullable
+        ValueSchema commonSchema(String topic, VersionedCodec codec) {
+            ValueSchema before = schemas.get(history.untagged().getOrDefault(topic, 0L));
+            if (before == null || before.id == codec.schema.id) {
+                return codec.schema;
+            }
+            SchemaToSchemaValueConverter declared = codec.conversionFrom(before, Mode.STRICT);
+            // Dropping a record's last field moves no other field.
+            SchemaToSchemaValueConverter plain = new SchemaToSchemaValueConverter(
+                    before.type, ValueSchema.decode(codec.schema.shape).type, Mode.DECLARED_ONLY, List.of());
+            if (!declared.isPositional() && !(plain.isPositional() && declared.functions.isEmpty())) {
+                return null;
+            }
+            SchemaTypeNode union = before.type.extendedBy(codec.schema.type);
+            if (union.hasSameStructure(codec.schema.type)) {
+                return codec.schema;
+            }
+            return union.hasSameStructure(before.type) ? before : ValueSchema.of(union);
         }
     }
 
@@ -56,7 +99,7 @@ public final class ShardEventSchemas {
 
     void setPublishedTopics(List<Topic<?>> published) {
         for (Topic<?> topic : published) {
-            VersionedCodec codec = codecOf(topic);
+            VersionedCodec codec = own.eventsOf(topic);
             if (codec != null) {
                 topics.put(topic.name(), codec);
             }
@@ -79,68 +122,90 @@ public final class ShardEventSchemas {
 
     /** Sets the cluster's level before the leader builds a batch. */
     public void setLevel(int level) {
-        usesTags = isOnHost
-                && (level >= EventSchemaHistory.LEVEL
-                        || !stored.history.topics().isEmpty());
-    }
-
-    /** Returns true if the leader has schemas to record as soon as the cluster's level allows it. */
-    public boolean awaitsLevel() {
-        return !usesTags && !topics.isEmpty();
+        boolean isTagged = isOnHost && (level >= EventSchemaHistory.LEVEL || stored.history.isTagged());
+        if (isTagged != usesTags) {
+            usesTags = isTagged;
+            isRecorded = false;
+        }
     }
 
     /** Returns false if the leader must first log {@link #rowsToRecord}. */
     public boolean isRecorded() {
-        if (usesTags && !isRecorded) {
-            isRecorded = topics.entrySet().stream().allMatch(topic -> {
-                List<Entry> entries = stored.history.topics().get(topic.getKey());
-                return entries != null && entries.get(entries.size() - 1).schemaId() == topic.getValue().schema.id;
-            });
+        if (!isRecorded) {
+            isRecorded = topics.entrySet().stream().allMatch(topic -> isRecorded(topic.getKey(), topic.getValue()));
         }
-        return isRecorded || !usesTags;
+        return isRecorded;
+    }
+
+    private boolean isRecorded(String topic, VersionedCodec codec) {
+        List<Entry> entries = stored.history.topics().get(topic);
+        return entries != null
+                && stored.history.isTagged() == usesTags
+                && entries.get(entries.size() - 1).schemaId()
+                        == (usesTags ? stored.ownId(topic, codec) : nextUntagged(topic, codec).id);
+    }
+
+    /** A version without a common schema leads only if the operator has accepted its change. */
+    private ValueSchema nextUntagged(String topic, VersionedCodec codec) {
+        return Objects.requireNonNullElse(stored.commonSchema(topic, codec), codec.schema);
     }
 
     /** Returns the rows that add the running version's schemas to the history. The history's own row comes last. */
     public List<Batch.Write> rowsToRecord() {
-        if (!usesTags || topics.isEmpty()) {
+        if (topics.isEmpty()) {
             return List.of();
         }
         List<Batch.Write> rows = new ArrayList<>();
+        EventSchemaHistory before = stored.history;
         EventSchemaHistory next = new EventSchemaHistory(
-                new HashMap<>(stored.history.topics()), new HashMap<>(stored.history.untagged()));
+                new HashMap<>(before.topics()),
+                new HashMap<>(before.untagged()),
+                usesTags,
+                before.isTagged() ? before.unrecordedVersion() : stored.values.history.current());
         topics.forEach((topic, codec) -> {
-            rows.add(new Batch.Write(RowKeys.schema(codec.schema.id), codec.schema.bytes));
-            next.topics().put(topic, stored.of(topic, codec).withOwnVersion());
-            ValueSchema untagged = untaggedSchema(stored, topic, codec);
-            if (untagged != null) {
-                next.untagged().put(topic, untagged.id);
+            if (usesTags) {
+                rows.add(new Batch.Write(RowKeys.schema(stored.ownId(topic, codec)), codec.schema.bytes));
+                next.topics().put(topic, stored.of(topic, codec).withOwnVersion());
+                next.untagged().put(topic, stored.untaggedId(topic, codec));
+                next.untagged().remove(topic, 0L);
+            } else {
+                ValueSchema schema = nextUntagged(topic, codec);
+                rows.add(new Batch.Write(RowKeys.schema(schema.id), schema.bytes));
+                next.topics().put(topic, List.of(new Entry(topic, schema.id, false, true)));
+                next.untagged().put(topic, schema.id);
             }
         });
         rows.add(new Batch.Write(RowKeys.eventSchemas(), EventSchemaHistory.CODEC.encode(next)));
         return rows;
     }
 
-    /** Returns the topics whose events the running version is the first to convert, although they have no schema. */
-    List<String> topicsThatNeedTags(RecordedSchemas values) {
+    /** Returns the topics whose untagged events could not be told apart from the running version's changed ones. */
+    List<String> topicsThatNeedTags(RecordedSchemas values, boolean isRollback) {
+        Stored known = stored;
         return topics.entrySet().stream()
-                .filter(topic -> stored.history.topics().isEmpty() && values.addsFunctionFor(topic.getValue().schema))
+                .filter(topic -> !known.history.isTagged()
+                        && (known.history.topics().containsKey(topic.getKey())
+                                ? known.commonSchema(topic.getKey(), topic.getValue()) == null
+                                : !isRollback && values.addsFunctionFor(topic.getValue().schema)))
                 .map(Map.Entry::getKey)
                 .toList();
     }
 
     /** Returns the stored form of an encoded event. */
     public byte[] tag(Topic<?> topic, byte[] event) {
-        VersionedCodec codec = usesTags && event.length > 0 ? codecOf(topic) : null;
-        if (codec == null || stored.history.untagged().getOrDefault(topic.name(), 0L) == codec.schema.id) {
+        VersionedCodec codec = usesTags && event.length > 0 ? own.eventsOf(topic) : null;
+        if (codec == null) {
             return event;
         }
         if (Math.max(topics.size(), stored.history.topics().size()) < MAX_TOPICS_WITHOUT_PUBLISHER
                 && topics.putIfAbsent(topic.name(), codec) == null) {
             isRecorded = false;
         }
-        return stored.schemas.containsKey(codec.schema.id)
-                ? SchemaTaggedValue.byId(codec.schema.id, event)
-                : codec.schema.inline(event);
+        long id = stored.ownId(topic.name(), codec);
+        if (stored.history.untagged().getOrDefault(topic.name(), 0L) == id) {
+            return event;
+        }
+        return stored.schemas.containsKey(id) ? SchemaTaggedValue.byId(id, event) : codec.schema.inline(event);
     }
 
     /** Converts a stored event to the encoding of a publisher's codec, or throws if its meaning is not determined. */
@@ -152,46 +217,20 @@ public final class ShardEventSchemas {
                 ? ValueSchema.of(tagged)
                 : known.schemas.get(tagged.schemaId());
         byte[] value = tag == null ? event : tagged.value();
-        VersionedCodec codec = codecOf(topic);
+        VersionedCodec codec = own.eventsOf(topic);
         if (codec == null || value.length == 0) {
             return value;
         }
-        ValueSchema writer = tag == null ? untaggedSchema(known, topic.name(), codec) : tag;
+        long id = tag == null ? known.untaggedId(topic.name(), codec) : tagged.schemaId();
+        if (id == known.ownId(topic.name(), codec)) {
+            return value;
+        }
+        ValueSchema writer = tag == null ? known.schemas.get(id) : tag;
         if (writer == null) {
-            throw new IllegalArgumentException("it was stored without a schema before level 10, and its record has been"
-                    + " migrated since. Publish it with the version of the application that emitted it");
+            throw new IllegalArgumentException("it was stored without a schema before level 10, and its record has"
+                    + " changed since. Publish it with the version of the application that emitted it");
         }
-        return writer.id == codec.schema.id
-                ? value
-                : SchemaRecordingStateMachine.mapRecords(
-                        topic.codec(),
-                        value,
-                        bytes -> known.of(topic.name(), codec).convert(bytes, writer));
-    }
-
-    /** Events from before level 10 have the running version's schema, unless that version has added a function. */
-    private static @Nullable ValueSchema untaggedSchema(Stored known, String topic, VersionedCodec codec) {
-        Long id = known.history.untagged().get(topic);
-        if (id != null) {
-            return known.schemas.get(id);
-        }
-        List<Entry> entries = known.history.topics().get(topic);
-        // If the topic's first recorded version has added a function, only a version from before it qualifies.
-        boolean isMigrated = entries == null
-                ? known.values.addsFunctionFor(codec.schema)
-                : !known.values.history.versions().contains(known.values.own.id)
-                        || codec.conversionFrom(
-                                        Objects.requireNonNull(
-                                                known.schemas.get(entries.get(0).schemaId())),
-                                        Mode.STRICT)
-                                .problems
-                                .isEmpty();
-        return isMigrated ? null : codec.schema;
-    }
-
-    private @Nullable VersionedCodec codecOf(Topic<?> topic) {
-        return SchemaRecordingStateMachine.recordClassOf(topic.codec())
-                .map(own::eventsOf)
-                .orElse(null);
+        return SchemaRecordingStateMachine.mapRecords(
+                topic.codec(), value, bytes -> known.of(topic.name(), codec).convert(bytes, id, writer));
     }
 }

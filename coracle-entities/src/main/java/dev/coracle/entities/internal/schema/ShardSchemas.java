@@ -61,7 +61,7 @@ public final class ShardSchemas {
         if (history.current() == own.id) {
             // Called only for its side effect of recording the application version in the data directory. A status
             // request also records the version, but a follower may never receive such a request.
-            guard.leadershipProblem(recorded, 0);
+            guard.leadershipProblem(recorded, SchemaDeploymentValidator.UNKNOWN_LEVEL);
         }
     }
 

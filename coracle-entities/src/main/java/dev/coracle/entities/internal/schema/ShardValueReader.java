@@ -7,6 +7,7 @@ import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter.Mod
 import dev.coracle.entities.internal.conversion.SchemaTypeNode;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.EntityStringValidator;
+import dev.coracle.entities.internal.format.SchemaHistory;
 import dev.coracle.entities.internal.format.SchemaHistory.Entry;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +47,9 @@ public final class ShardValueReader {
 
     @Nullable
     Object decode(VersionedCodec codec, byte[] value, ValueSchema writer, Mode mode) {
+        if (mode == Mode.LENIENT) {
+            requireKnownRenames(codec, writer, codec.schema);
+        }
         return codec.decodeCurrent(
                 writer.id == codec.schema.id
                         ? value
@@ -91,15 +96,8 @@ public final class ShardValueReader {
         }
         ValueSchema callers = recorded.schemas.get(callersId);
         Reading caller = callers == null ? null : readingOf(codec, callers, Mode.LENIENT);
-        if (callers != null
-                && caller != null
-                && codec.equals(recorded.own.state)
-                && reading.conversion.functions.isEmpty()
-                && (callersId == codec.schema.id
-                        ? recorded.history.retiredVersions().contains(recorded.own.id)
-                        : !caller.entry.isLive())) {
-            refuse(lostRenames.computeIfAbsent(
-                    new Caller(codec, writer.id, callersId), key -> lostRenames(writer, callers)));
+        if (callers != null) {
+            requireKnownRenames(codec, writer, callers);
         }
         if (callers != null && caller != null && callersId != codec.schema.id) {
             Optional<SchemaToSchemaValueConverter> conversion = olderCallers.computeIfAbsent(
@@ -109,6 +107,9 @@ public final class ShardValueReader {
             }
         }
         boolean canReadOwn = caller == null || caller.conversion.functions.isEmpty();
+        if (caller != null && callersId != codec.schema.id && needsHistory(codec, reading, caller)) {
+            throw new IllegalArgumentException("its schema does not show which of the caller's functions it needs");
+        }
         boolean isLossless = callersId == codec.schema.id || reading.conversion.problems.isEmpty();
         if (!canReadOwn
                 || !isLossless
@@ -123,21 +124,63 @@ public final class ShardValueReader {
         }
     }
 
-    /** Describes the fields of a retired schema that may have been renamed by a declaration which is deleted by now. */
-    private List<String> lostRenames(ValueSchema writer, ValueSchema retired) {
-        SchemaTypeNode written = withAcceptedRenames(writer).type;
-        return unknownFields(written, retired.type).isEmpty()
-                ? List.of()
-                : unknownFields(retired.type, written).stream()
-                        .map(field -> "The declaration for " + field + " was deleted")
-                        .toList();
+    /** Returns true if a caller must apply a function that only the shard's notes identify. */
+    private boolean needsHistory(VersionedCodec codec, Reading writer, Reading caller) {
+        SchemaToSchemaValueConverter inferred = codec.conversionFrom(recorded.schemaOf(writer.entry), Mode.LENIENT);
+        return new SchemaNotes(writer.entry.notes())
+                .typesReplacedBy(new SchemaNotes(caller.entry.notes()).generation).stream()
+                        .anyMatch(type -> !inferred.functionsOf(type).equals(writer.conversion.functionsOf(type))
+                                || (!writer.conversion.functionsOf(type).isEmpty()
+                                        && hasSameLayout(type, writer, caller)));
+    }
+
+    private boolean hasSameLayout(String typeName, Reading writer, Reading caller) {
+        List<SchemaTypeNode> wanted = recorded.schemaOf(caller.entry).type.typesNamed(typeName);
+        return recorded.schemaOf(writer.entry).type.typesNamed(typeName).stream()
+                .anyMatch(written -> wanted.stream().anyMatch(written::hasSameStructure));
+    }
+
+    /** Refuses a retired reader whose field may have been renamed by a declaration that is deleted by now. */
+    private void requireKnownRenames(VersionedCodec codec, ValueSchema writer, ValueSchema reader) {
+        Reading written = readingOf(codec, writer, Mode.LENIENT);
+        Reading wanted = readingOf(codec, reader, Mode.LENIENT);
+        if (written != null
+                && wanted != null
+                && written.conversion.functions.isEmpty()
+                && (reader.id == codec.schema.id
+                        ? recorded.history.retiredVersions().contains(recorded.own.id)
+                        : !wanted.entry.isLive())) {
+            refuse(lostRenames.computeIfAbsent(
+                    new Caller(codec, writer.id, reader.id), key -> lostRenames(writer, wanted.entry)));
+        }
+    }
+
+    private List<String> lostRenames(ValueSchema writer, Entry retired) {
+        SchemaTypeNode wanted = recorded.schemaOf(retired).type;
+        if (unknownFields(writer.type, wanted).isEmpty()) {
+            return List.of();
+        }
+        Set<String> lost = new TreeSet<>(unknownFields(wanted, writer.type));
+        if (retired.role().startsWith(SchemaHistory.RESULT)) {
+            // Removing a result's field needs no declaration.
+            Set<String> former = new SchemaNotes(retired.notes()).formerFields;
+            former.addAll(retired.declarations());
+            lost.retainAll(former);
+        }
+        new SchemaToSchemaValueConverter(wanted, writer.type, Mode.STRICT, List.of())
+                .assumedRenames.entrySet().stream()
+                        .filter(rename -> acceptedRenames.contains(rename.getValue()))
+                        .forEach(rename -> lost.remove(rename.getKey()));
+        return lost.stream()
+                .map(field -> "The declaration for " + field + " was deleted")
+                .toList();
     }
 
     private static Set<String> unknownFields(SchemaTypeNode from, SchemaTypeNode to) {
         return new SchemaToSchemaValueConverter(from, to, Mode.DECLARED_ONLY, List.of()).unknownFields;
     }
 
-    /** Returns a conversion for a caller that might miss a later function, or apply one of its own a second time. */
+    /** Returns a conversion for a caller that might miss a default or a later function, or apply one of its own again. */
     private Optional<SchemaToSchemaValueConverter> toOlderCaller(Reading writer, Reading caller) {
         SchemaNotes written = new SchemaNotes(writer.entry.notes());
         SchemaNotes wanted = new SchemaNotes(caller.entry.notes());
@@ -145,7 +188,11 @@ public final class ShardValueReader {
         boolean hasPassed = written.hasPassedFunctionsOf(wanted)
                 && !writer.conversion.convertsRemovedSubtype()
                 && writer.conversion.functions.keySet().equals(caller.conversion.functions.keySet());
-        return types.isEmpty() && !hasPassed
+        boolean needsDefaults = !written.addedFields.isEmpty()
+                && written.generation == wanted.generation
+                && !writer.conversion.convertsRemovedSubtype()
+                && writer.conversion.functions.equals(caller.conversion.functions);
+        return types.isEmpty() && !hasPassed && !needsDefaults
                 ? Optional.empty()
                 : Optional.of(new SchemaToSchemaValueConverter(
                         recorded.schemaOf(writer.entry).type,
@@ -172,9 +219,7 @@ public final class ShardValueReader {
                                 entry,
                                 role.conversionOf(entry, key.mode),
                                 // Deployments are checked only against live schemas, but callers may send retired ones.
-                                entry.isLive()
-                                        ? List.of()
-                                        : role.inconsistenciesOf(entry, recorded.declarationsFor(entry)))));
+                                recorded.checkOfRetired(role).refusalsOf(entry))));
     }
 
     static void refuse(Collection<String> reasons) {
