@@ -59,11 +59,10 @@
     <assertj.version>3.27.7</assertj.version>
     <archunit.version>1.5.1</archunit.version>
     <protobuf.version>4.36.2</protobuf.version>
-    <grpc.version>1.86.0</grpc.version>
+    <!-- From 1.86 on, gRPC needs Netty 4.2, whereas Spring Boot 3 selects Netty 4.1. The command line ships newer versions. -->
+    <grpc.version>1.85.1</grpc.version>
     <!-- That of grpc-netty. No dependencyManagement holds it, so that this build resolves Netty as an application does. -->
     <netty.version>4.2.17.Final</netty.version>
-    <!-- The version that the command line ships. The libraries must not force it on an application with an older gRPC. -->
-    <netty-cli.version>4.2.22.Final</netty-cli.version>
     <!-- The older line, which members must bear beside them. -->
     <netty41.version>4.1.141.Final</netty41.version>
     <jctools.version>4.0.7</jctools.version>

@@ -10,11 +10,14 @@
   <name>Coracle command line</name>
   <description>The command-line program that ./coracle runs.</description>
   <properties>
+    <!-- Newer than the versions of the libraries, which must also work with Spring Boot 3. -->
+    <grpc.version>1.86.0</grpc.version>
+    <netty.version>4.2.22.Final</netty.version>
     <coracle.test.forks>${coracle.test.forks.alone}</coracle.test.forks>
   </properties>
   <dependencyManagement>
     <dependencies>
-      <dependency><groupId>io.netty</groupId><artifactId>netty-bom</artifactId><version>${netty-cli.version}</version><type>pom</type><scope>import</scope></dependency>
+      <dependency><groupId>io.netty</groupId><artifactId>netty-bom</artifactId><version>${netty.version}</version><type>pom</type><scope>import</scope></dependency>
     </dependencies>
   </dependencyManagement>
   <dependencies>

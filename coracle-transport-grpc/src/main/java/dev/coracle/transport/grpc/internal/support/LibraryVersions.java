@@ -19,11 +19,13 @@ import java.util.stream.Stream;
  */
 record LibraryVersions(Map<String, String> grpc, Map<String, String> netty) {
     /** The gRPC and Netty versions that Coracle's POM declares. */
-    static final String GRPC = "1.86.0";
+    static final String GRPC = "1.85.1";
 
     static final String NETTY = "4.2.17.Final";
 
-    /** The Netty version that the command line ships. */
+    /** The versions that the command line ships. */
+    private static final String CLI_GRPC = "1.86.0";
+
     private static final String CLI_NETTY = "4.2.22.Final";
 
     static LibraryVersions find() {
@@ -80,12 +82,15 @@ record LibraryVersions(Map<String, String> grpc, Map<String, String> netty) {
 
     /** Checks whether both libraries are known to have the versions that Coracle depends on. */
     boolean areOurs() {
-        Set<String> found = Set.copyOf(netty.values());
-        return isGrpcOurs() && (found.equals(Set.of(NETTY)) || found.equals(Set.of(CLI_NETTY)));
+        return are(GRPC, NETTY) || are(CLI_GRPC, CLI_NETTY);
     }
 
-    private boolean isGrpcOurs() {
-        return grpc.containsKey("grpc-netty") && grpc.values().stream().allMatch(GRPC::equals);
+    private boolean are(String grpcVersion, String nettyVersion) {
+        return isGrpc(grpcVersion) && Set.copyOf(netty.values()).equals(Set.of(nettyVersion));
+    }
+
+    private boolean isGrpc(String version) {
+        return grpc.containsKey("grpc-netty") && grpc.values().stream().allMatch(version::equals);
     }
 
     /**
@@ -111,7 +116,7 @@ record LibraryVersions(Map<String, String> grpc, Map<String, String> netty) {
     }
 
     private String remedy() {
-        String grpcBom = isGrpcOurs() ? "" : bom("io.grpc", "grpc-bom", newest(GRPC, grpc));
+        String grpcBom = isGrpc(GRPC) ? "" : bom("io.grpc", "grpc-bom", newest(GRPC, grpc));
         // Recommend a Netty BOM in two cases: the Netty artifacts have mixed versions, or Netty's version is not the
         // one that Coracle depends on. Skip the second case if mixed gRPC versions already explain the failure.
         boolean nettyInDoubt = Set.copyOf(netty.values()).size() > 1
