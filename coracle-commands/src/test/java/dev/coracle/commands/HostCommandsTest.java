@@ -358,8 +358,8 @@ class HostCommandsTest {
                 Map.entry("snapshot", "1"),
                 Map.entry("transfer", "1"),
                 Map.entry("require", "--level=5"));
-        // These change something by their nature, never end, or need a stopped host.
-        Set<String> others = Set.of("pause-moves", "watch", "restore", "recover");
+        // These change something by their nature, never end, or need no running host.
+        Set<String> others = Set.of("pause-moves", "watch", "restore", "recover", "check-backup");
         try (RaftHost host = start(directory)) {
             host.awaitLeaders(Duration.ofSeconds(30)).join();
             String before = Files.readString(directory.resolve("cluster"));

@@ -134,6 +134,8 @@ class TaskHandoverTest {
     void aStartingHostThatBecomesTheLeaderRunsNothing() throws Exception {
         // The search for a successor gets half an election timeout, which must be enough on a slow machine.
         electionTicks = 40;
+        // The first election may then take longer than the usual request timeout.
+        requestTimeout = Await.TIMEOUT;
         start(3, 3, Duration.ofMillis(1));
         long starting = startTask("pending") % 3 + 1;
         hosts.get(starting).setApplicationRunning(false).join();
