@@ -186,7 +186,8 @@ class EntitiesCommandTest {
         run(0, "freeze");
         assertThat(host.status("priced/1").orElseThrow().warnings()).anyMatch(text -> text.contains("frozen"));
         assertThat(run(0, "export priced " + output)).contains("Exported 105 items");
-        assertThat(Files.readString(output)).contains("\"otherTypes\":[\"notes\"]", "2999-01-01T00:00:00Z", ":0.10}");
+        assertThat(Files.readString(output))
+                .contains("\"otherTypes\":[\"mails\",\"notes\"]", "2999-01-01T00:00:00Z", ":0.10}");
         assertThat(run(1, "export priced " + output)).contains("already exists");
         assertThat(run(1, "import priced " + output)).contains("is not empty");
         assertThat(run(1, "unfreeze")).contains("--force");
