@@ -69,12 +69,15 @@ class TlsCommandTest {
             }
         })) {
             Await.until("readiness", () -> store.member().orElseThrow().status().isReady());
-            String status = tls
-                    ? run(0, "cluster", "status", "--at=" + address, "--tls-file=" + savedOnWindows)
-                    : run(0, "cluster", "status", "--at=" + address);
-            assertThat(status.contains("advice: the Raft port is open without TLS"))
-                    .as(status)
-                    .isEqualTo(open);
+            // A JVM's first TLS handshake can exceed the fixed timeout of the client's first probe.
+            Await.untilAsserted(() -> {
+                String status = tls
+                        ? run(0, "cluster", "status", "--at=" + address, "--tls-file=" + savedOnWindows)
+                        : run(0, "cluster", "status", "--at=" + address);
+                assertThat(status.contains("advice: the Raft port is open without TLS"))
+                        .as(status)
+                        .isEqualTo(open);
+            });
         }
     }
 }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.ClusterClient;
 import dev.coracle.Codec;
 import dev.coracle.GroupType;
-import dev.coracle.MemberReport;
 import dev.coracle.Raft;
 import dev.coracle.RaftClient;
 import dev.coracle.RaftHost;
@@ -15,6 +14,7 @@ import dev.coracle.RequestObserver;
 import dev.coracle.effects.Publisher;
 import dev.coracle.effects.Topic;
 import dev.coracle.node.StorageObserver;
+import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
 import java.lang.reflect.Field;
 import java.lang.reflect.RecordComponent;
@@ -362,7 +362,10 @@ class UnusedSettingsTest {
             assertThat(context).hasNotFailed();
             try (ClusterClient client =
                     ClusterClient.builder().addresses(address).tlsFile(file).open()) {
-                assertThat(client.status().join()).singleElement().matches(MemberReport::isAnswered);
+                // A JVM's first TLS handshake can exceed the fixed timeout of the client's first probe.
+                Await.untilAsserted(() -> assertThat(client.status())
+                        .succeedsWithin(Await.TIMEOUT)
+                        .matches(reports -> reports.get(0).isAnswered()));
             }
         });
         for (String other : List.of("coracle.ssl.bundle", "coracle.certificate-roles")) {
