@@ -214,7 +214,7 @@ public class EntityBugsTest {
                     "leader/ShardTaskRunner",
                     ">= services.handoverNanos()",
                     ">= 0"),
-            bug("a copy runs inherited tasks", Promise.RESTORES, "leader/ShardTaskRunner", "!turn.isHeld()", "true"),
+            bug("a copy runs inherited tasks", Promise.RESTORES, "leader/ShardTaskRunner", "turn.isHeld()", "false"),
             bug(
                     "the tasks of a deleted entity stay",
                     Promise.NO_LEFTOVERS,

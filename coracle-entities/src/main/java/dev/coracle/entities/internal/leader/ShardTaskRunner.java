@@ -149,10 +149,9 @@ public final class ShardTaskRunner {
             TaskDefinition<?, ?> type = schemas.own.taskNamed(name);
             if (type != null) {
                 boolean mayStart = count.queued() > 0
-                        && !turn.isHeld()
+                        && !tasksAreHeld(turn)
                         && !paused.contains(EntityAdmin.ALL_CLASSES)
                         && !paused.contains(name)
-                        && !turn.isRehearsal()
                         && !paused.contains(type.name())
                         // Start no new tasks while more tasks have finished than one log entry can record.
                         && unwritten.size() <= ShardBatchBuilder.MAX_ROUNDS;
@@ -167,7 +166,7 @@ public final class ShardTaskRunner {
                 attempt.wasOffered = attempt.outcome() != null;
                 isWritten = attempt.wasOffered
                         ? outcomes.write(attempt, batch)
-                        : TaskOutcomeWriter.writeStarts(attempt, attempt.unfinishedStarts(turn.isHeld()), batch);
+                        : TaskOutcomeWriter.writeStarts(attempt, attempt.unfinishedStarts(tasksAreHeld(turn)), batch);
                 if (!isWritten) {
                     // The outcome is obsolete, for example because the task was canceled. The leader may thus have
                     // nothing to commit and go idle. Schedule a wake-up, so that it discards this attempt and starts
@@ -216,11 +215,11 @@ public final class ShardTaskRunner {
         boolean isCurrent = TaskOutcomeWriter.isCurrent(attempt, batch);
         if (isCurrent
                 && Objects.requireNonNull(batch.tasks.get(attempt.row)).unfinishedStarts()
-                        != attempt.unfinishedStarts(turn.isHeld())) {
+                        != attempt.unfinishedStarts(tasksAreHeld(turn))) {
             return false;
         }
         synchronized (attempts) {
-            if (attempt.hasStarted || attempt.outcome() != null || turn.isHeld()) {
+            if (attempt.hasStarted || attempt.outcome() != null || tasksAreHeld(turn)) {
                 return true;
             }
             if (isCurrent) {
@@ -329,6 +328,10 @@ public final class ShardTaskRunner {
     private boolean mayHaveCrashedLeader(StoredTask task, boolean isAtFront, Turn<?, ?> turn) {
         return turn.requiredLevel() >= StoredTask.START_COUNT_LEVEL
                 && (task.unfinishedStarts() > 0 || (isAtFront && task.id() <= inheritedId));
+    }
+
+    private static boolean tasksAreHeld(Turn<?, ?> turn) {
+        return turn.isHeld() || turn.isRehearsal();
     }
 
     private void withdraw(TaskQueueScanner queue) {
