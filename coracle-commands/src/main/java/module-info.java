@@ -2,6 +2,7 @@
  * Provides picocli commands for operating clusters and inspecting logs, which any application can add to its command
  * line.
  */
+@SuppressWarnings("module") // The command line is compiled later.
 module dev.coracle.commands {
     requires transitive dev.coracle;
     requires transitive info.picocli;
@@ -10,6 +11,8 @@ module dev.coracle.commands {
     requires static transitive org.jspecify;
 
     exports dev.coracle.commands;
+    exports dev.coracle.commands.internal to
+            dev.coracle.cli;
 
     opens dev.coracle.commands to
             info.picocli;
