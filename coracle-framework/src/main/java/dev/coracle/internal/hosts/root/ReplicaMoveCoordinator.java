@@ -115,6 +115,11 @@ public final class ReplicaMoveCoordinator {
         return moveMonitor.taskWaits();
     }
 
+    /** Polls the hosts ahead of the periodic planning round. Thread-safe. */
+    void pollHosts() {
+        worker.execute(this::check);
+    }
+
     /** Returns whether the last plan found that the group's missing replica must wait for a new host. Thread-safe. */
     boolean awaitsNewHost(GroupMetadata group) {
         return awaitingNewHost.contains(group.name());

@@ -138,6 +138,10 @@ public final class RootGroupMembershipPolicy extends ReservedIdMembershipPolicy 
             Failure.Kind kind = last ? Failure.Kind.REFUSED_TRANSFER : Failure.Kind.UNKNOWN;
             ReplicaMoveCoordinator mover = placement.get().mover();
             long taskWaits = mover.taskWaits();
+            if (last) {
+                // A move may have begun to wait for tasks since the last periodic poll.
+                local.timer().schedule(mover::pollHosts, leftNanos * 2 / 5);
+            }
             local.timer()
                     .schedule(
                             () -> release.expire(kind, mover.taskWaits() > taskWaits),
