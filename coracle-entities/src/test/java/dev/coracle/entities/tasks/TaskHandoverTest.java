@@ -49,6 +49,7 @@ class TaskHandoverTest {
     private volatile CompletableFuture<Note> response = new CompletableFuture<>();
     private Duration requestTimeout = Duration.ofSeconds(5);
     private int electionTicks = 10;
+    private boolean applicationRunning = true;
     private HostClient client;
     private Entities<Booking> bookings;
 
@@ -61,15 +62,19 @@ class TaskHandoverTest {
         for (Member member : members) {
             long id = member.id();
             RaftHostBuilder builder = type.addTo(RaftHost.builder(), 1);
-            EntityHost.of(builder).taskHandoverTimeout(handoverTimeout).handler(CHARGE, (cents, attempt) -> {
-                starts.add(id);
-                return response.get();
-            });
+            EntityHost.of(builder)
+                    .service(Booking.PriceList.class, () -> id)
+                    .taskHandoverTimeout(handoverTimeout)
+                    .handler(CHARGE, (cents, attempt) -> {
+                        starts.add(id);
+                        return response.get();
+                    });
             hosts.put(
                     id,
                     builder.id(id)
                             .members(members)
                             .electionTicks(electionTicks)
+                            .applicationRunning(applicationRunning)
                             .raftAddress(member.address())
                             .dataDirectory(directory.resolve("host-" + id))
                             .requestTimeout(requestTimeout)
@@ -144,6 +149,22 @@ class TaskHandoverTest {
 
         Await.until(() -> starts.size() > 1);
         assertThat(starts).doesNotContain(starting);
+    }
+
+    @Test
+    void aStartingLeaderRunsNoCommandOnceAnotherHostIsRunning() throws Exception {
+        electionTicks = 40;
+        requestTimeout = Await.TIMEOUT;
+        applicationRunning = false;
+        start(3, 3, LONG);
+        long running = startTask("startup") % 3 + 1;
+        // Verification waits until every replica has caught up.
+        client.verify(SHARD, Await.TIMEOUT).join();
+        hosts.get(running).setApplicationRunning(true).join();
+
+        bookings.of("order").call(new Booking.NotePrice(), Once.key("order")).join();
+
+        assertThat(bookings.of("order").find().join().orElseThrow().notes()).containsExactly("price " + running);
     }
 
     @Test

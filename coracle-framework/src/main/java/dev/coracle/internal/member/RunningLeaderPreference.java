@@ -9,6 +9,7 @@ import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.RunningVoterFinder;
 import dev.coracle.internal.settings.ApplicationState;
 import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.node.NodeStatus;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.RawNode;
 import java.util.List;
@@ -22,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Hands over the leadership while this process's application is starting or stopping. If no running voter can take
- * over, this member keeps serving, and tries again after each election timeout. Thread-safe.
+ * over, this member keeps serving, and tries again after each election timeout. It also tries before each turn of a
+ * deciding state machine, whose commands could otherwise use uninitialized or closed services. Thread-safe.
  */
 final class RunningLeaderPreference implements ApplicationState.Listener {
     private static final int MIN_BACKOFF_TIMEOUTS = 4;
@@ -53,6 +55,12 @@ final class RunningLeaderPreference implements ApplicationState.Listener {
     /** The term in which this member leads, or 0. */
     private volatile long leadingTerm;
 
+    /** The latest term in which all voters were probed. */
+    private volatile long probedTerm;
+
+    /** Whether each turn waits for an attempt. This is false during a shutdown's first attempt, which lets tasks finish. */
+    private volatile boolean gatesTurns;
+
     RunningLeaderPreference(
             ApplicationState application,
             Supplier<@Nullable LeaderTaskContext> context,
@@ -72,10 +80,7 @@ final class RunningLeaderPreference implements ApplicationState.Listener {
     void onLeadership(long term) {
         leadingTerm = term;
         if (term != 0 && !application.isRunning()) {
-            if (decisions != null) {
-                // Commands could use uninitialized services, so they wait for the first attempt to hand over.
-                decisions.suspend(term);
-            }
+            updateTurnGate();
             resources.timer.schedule(this::attemptInBackground, 0);
         }
     }
@@ -84,12 +89,23 @@ final class RunningLeaderPreference implements ApplicationState.Listener {
     public CompletableFuture<?> onApplicationState() {
         if (!application.isRunning()) {
             needsRebalance.set(true);
-        } else if (!needsRebalance.get()) {
-            return CompletableFuture.completedFuture(VoidResult.DONE);
+        } else {
+            updateTurnGate();
+            if (!needsRebalance.get()) {
+                return CompletableFuture.completedFuture(VoidResult.DONE);
+            }
         }
         backoffs.clear();
+        probedTerm = 0;
         // A shutdown waits for only this attempt, so give slow voters more time.
-        return enqueueAttempt(2 * timing.electionNanos());
+        return enqueueAttempt(2 * timing.electionNanos()).thenRun(this::updateTurnGate);
+    }
+
+    private synchronized void updateTurnGate() {
+        if (decisions != null) {
+            gatesTurns = !application.isRunning();
+            decisions.setTurnGate(gatesTurns ? () -> enqueueAttempt(timing.electionNanos()) : null);
+        }
     }
 
     private void attemptInBackground() {
@@ -136,19 +152,34 @@ final class RunningLeaderPreference implements ApplicationState.Listener {
                 finish();
                 return;
             }
-            offer(
-                    local,
-                    local.replica().membership().configuration().voters().stream()
-                            .filter(voter -> voter != local.node().id() && !isBackingOff(voter))
-                            .toList());
+            List<Long> voters = local.replica().membership().configuration().voters().stream()
+                    .filter(voter -> voter != local.node().id() && !isBackingOff(voter))
+                    .toList();
+            if (probedTerm != term) {
+                probedTerm = term;
+                offer(local, voters);
+                return;
+            }
+            // Later attempts skip unreachable voters, whose probes would delay every turn.
+            Reply<NodeStatus> reply = ReplyCallbackFactory.of(
+                    status -> offer(
+                            local,
+                            voters.stream()
+                                    .filter(voter -> LeaderTaskContext.isReplicating(status, voter))
+                                    .toList()),
+                    failure -> finish());
+            local.node().status(timing.nanoTime() + probeNanos, reply);
         }
 
         private void offer(LeaderTaskContext local, List<Long> voters) {
             var unused = RunningVoterFinder.find(local, voters, probeNanos).thenAccept(successor -> {
                 if (successor == RawNode.NONE || !isNeeded()) {
                     finish();
-                } else if (local.finishTasks()) {
+                } else if (local.finishTasks() || blocksCalls()) {
                     transfer(local, successor, voters);
+                } else if (gatesTurns) {
+                    // The tasks need turns to commit their outcomes. A later attempt hands over.
+                    finish();
                 } else {
                     // Choose again afterward, because the successor may stop in the meantime.
                     local.afterTasks(
@@ -157,6 +188,11 @@ final class RunningLeaderPreference implements ApplicationState.Listener {
                             deadlineNanos -> offer(local, voters));
                 }
             });
+        }
+
+        /** Waiting calls take precedence over running tasks, which the successor can retry. */
+        private boolean blocksCalls() {
+            return gatesTurns && decisions != null && decisions.hasWaitingCalls();
         }
 
         private void transfer(LeaderTaskContext local, long successor, List<Long> voters) {
@@ -178,8 +214,8 @@ final class RunningLeaderPreference implements ApplicationState.Listener {
                                         .toList());
                     });
             long deadlineNanos = timing.nanoTime() + 2 * timing.electionNanos();
-            if (decisions != null && decisions.isSuspended(term)) {
-                // No work has started in this term, so there is nothing to wait for.
+            if (gatesTurns) {
+                // An orderly pause would need a turn, which waits for this attempt.
                 local.node().transferLeadership(successor, deadlineNanos, reply);
             } else {
                 local.transferTo(successor, deadlineNanos, reply);
@@ -187,9 +223,6 @@ final class RunningLeaderPreference implements ApplicationState.Listener {
         }
 
         private void finish() {
-            if (decisions != null) {
-                decisions.resume(term);
-            }
             if (application.isRunning() && needsRebalance.getAndSet(false) && context.get() != null) {
                 resources.worker.execute(() -> protocol.get().applicationStarted());
             }

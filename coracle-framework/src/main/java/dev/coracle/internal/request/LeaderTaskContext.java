@@ -13,6 +13,7 @@ import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
+import dev.coracle.node.NodeStatus;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
 import dev.coracle.node.text.Phrase;
@@ -208,8 +209,7 @@ public record LeaderTaskContext(
             return;
         }
         node.status(deadlineNanos, ReplyCallbackFactory.onDone(reply, status -> {
-            if (status.raft().progress().stream()
-                    .anyMatch(peer -> peer.id() == target && peer.state().equals(REPLICATING))) {
+            if (isReplicating(status, target)) {
                 reply.failed(awaitingTasks());
             } else {
                 Objects.requireNonNull(ownWork).resumeTasks();
@@ -217,6 +217,12 @@ public record LeaderTaskContext(
                         Failure.Kind.TRANSFERRING, node.id(), MemberIds.nameOf(target) + " is not ready to lead"));
             }
         }));
+    }
+
+    /** Returns whether the leader is streaming entries to a member, which is thus neither disconnected nor far behind. */
+    public static boolean isReplicating(NodeStatus status, long member) {
+        return status.raft().progress().stream()
+                .anyMatch(peer -> peer.id() == member && peer.state().equals(REPLICATING));
     }
 
     /** See {@link PausableLeaderBackgroundWork#finishTasks}. */

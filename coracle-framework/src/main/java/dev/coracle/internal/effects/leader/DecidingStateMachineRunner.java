@@ -22,11 +22,11 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -106,7 +106,7 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
     private volatile long readyTerm;
 
     private volatile long awaitsTasksUntilNanos;
-    private final AtomicLong suspendedTerm = new AtomicLong();
+    private volatile @Nullable Supplier<CompletableFuture<?>> turnGate;
 
     public DecidingStateMachineRunner(
             DecidingStateMachine<C, R> machine,
@@ -218,25 +218,22 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
                         "the call had not returned when its leader stopped, and may be the cause, so it is not repeated at another member"));
     }
 
-    /** Keeps the state machine from running in a term that is about to begin. Calls are queued until {@link #resume}. */
-    public void suspend(long term) {
-        suspendedTerm.set(term);
+    /**
+     * Makes each turn wait for the future that {@code gate} returns, and handle only the calls that arrived before it was
+     * requested. A null gate ends the waiting.
+     */
+    public void setTurnGate(@Nullable Supplier<CompletableFuture<?>> gate) {
+        turnGate = gate;
     }
 
-    public boolean isSuspended(long term) {
-        return term == suspendedTerm.get();
-    }
-
-    public void resume(long term) {
-        if (suspendedTerm.compareAndSet(term, 0)) {
-            wake();
-        }
+    public boolean hasWaitingCalls() {
+        return !calls.isEmpty();
     }
 
     public void wake() {
         wanted = true;
         long term = calls.term();
-        if (term == 0 || isSuspended(term) || busy.get() || !busy.compareAndSet(false, true)) {
+        if (term == 0 || busy.get() || !busy.compareAndSet(false, true)) {
             return;
         }
         long deadlineNanos = timing.requestDeadlineNanos();
@@ -285,13 +282,30 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
     }
 
     private void turn() {
+        long term = calls.term();
+        Supplier<CompletableFuture<?>> gate = turnGate;
+        if (gate == null) {
+            turn(term, Integer.MAX_VALUE);
+            return;
+        }
+        int waitingCalls = calls.size();
+        Reply<Long> onApplier = ReplyCallbackFactory.of(index -> turn(term, waitingCalls), failure -> pause());
+        var unused = gate.get()
+                .thenRun(() -> proposals.node().readAt(0, timing.requestDeadlineNanos(), onApplier))
+                .whenComplete((done, error) -> {
+                    if (error != null) {
+                        stop.accept(error);
+                    }
+                });
+    }
+
+    private void turn(long term, int maxCalls) {
         try {
             wanted = false;
-            long term = calls.term();
-            if (!isReady(term)) {
+            if (term != calls.term() || !isReady(term)) {
                 wanted = true;
                 rest();
-            } else if (!maybePropose(new Turn(term))) {
+            } else if (!maybePropose(new Turn(term, maxCalls))) {
                 rest();
             }
         } catch (RuntimeException | Error e) {
@@ -364,8 +378,15 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
         /** The longest remaining timeout among the calls in this batch. */
         private long patienceNanos;
 
-        Turn(long term) {
+        private int remainingCalls;
+
+        Turn(long term, int maxCalls) {
             this.term = term;
+            remainingCalls = maxCalls;
+        }
+
+        private PendingLeaderCallQueue.@Nullable Waiting<R> beginCall() {
+            return closed || remainingCalls-- <= 0 ? null : calls.begin(term);
         }
 
         long deadlineNanos() {
@@ -374,9 +395,7 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
 
         @Override
         public Optional<DecidingStateMachine.Call<C, R>> nextCall() {
-            for (PendingLeaderCallQueue.Waiting<R> next = closed ? null : calls.begin(term);
-                    next != null;
-                    next = calls.begin(term)) {
+            for (PendingLeaderCallQueue.Waiting<R> next = beginCall(); next != null; next = beginCall()) {
                 patienceNanos = Math.max(patienceNanos, next.deadlineNanos() - beginNanos);
                 try {
                     return Optional.of(new Call(

@@ -74,6 +74,10 @@ final class PendingLeaderCallQueue<R extends @Nullable Object> {
         return term;
     }
 
+    synchronized int size() {
+        return waiting.size();
+    }
+
     synchronized boolean isEmpty() {
         return waiting.isEmpty();
     }
