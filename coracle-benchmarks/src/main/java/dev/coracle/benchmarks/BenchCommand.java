@@ -188,7 +188,7 @@ public final class BenchCommand implements Callable<Integer> {
                     "--in-flight",
                     number,
                     "must be at most " + MOST_PENDING_BYTES / (size + PENDING_OVERHEAD_BYTES) + " for proposals of "
-                            + size + " bytes, since a node takes 64 MiB at once");
+                            + size + " bytes, since a node accepts at most 64 MiB of pending proposals");
         }
         validate(spec, seconds, warmUpSeconds, json);
     }

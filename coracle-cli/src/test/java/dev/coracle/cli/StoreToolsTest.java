@@ -107,7 +107,7 @@ class StoreToolsTest {
     @Test
     void aNewMemberGetsTheOptionsOfAStore() {
         assertThat(howToAdd)
-                .contains("coracle store", "--peer-addr " + address + "\n", "coracle.store.join=" + address + "\n")
+                .contains("coracle store", "--join " + address + "\n", "coracle.store.join=" + address + "\n")
                 .doesNotContain("memstore");
     }
 

@@ -521,6 +521,6 @@ final class MembershipCommands {
         out.printf(
                 "and as coracle %s with%n",
                 store.map(is -> is ? "store" : "memstore").orElse("store or memstore"));
-        out.printf("    --peer-addr %s%s%n", addresses.get(0), replaces == null ? "" : " --replaces " + replaces);
+        out.printf("    --join %s%s%n", addresses.get(0), replaces == null ? "" : " --replaces " + replaces);
     }
 }

@@ -10,7 +10,7 @@ import picocli.CommandLine.Option;
 final class ResumePublishingOptions {
     @Option(
             names = "--publish",
-            description = "Lets events be published at once. Otherwise they wait for `cluster effects --release`.")
+            description = "Publishes events immediately. Otherwise they wait for `cluster effects --release`.")
     private boolean publish;
 
     @Option(

@@ -117,7 +117,7 @@ public final class WalCommand implements Runnable {
             description = {
                 "Explains the remedies for a damaged log, or wipes the member.",
                 "",
-                "Lost entries cannot be repaired. Either restore the files from a backup, or use --wipe and"
+                "Lost entries cannot be repaired. Either put back an exact, current copy of the files, or use --wipe and"
                         + " let the member join again as a new member.",
             },
             mixinStandardHelpOptions = true,

@@ -160,7 +160,7 @@ public final class EntitiesCommand {
 
     @Command(
             name = "parked",
-            description = "Lists the timers and messages that have failed or are paused, with their ids and reasons.",
+            description = "Lists the timers and messages that have failed or are paused, with their IDs and reasons.",
             preprocessor = OptionsFromEnvironment.class)
     static final class Parked extends Report {
         @Option(names = "--after", paramLabel = "ID", description = "Continues a list after this ID.")
@@ -279,7 +279,7 @@ public final class EntitiesCommand {
     @Command(
             name = "migrate",
             description =
-                    "Rewrites stored values in the current schema, and tells whether declarations can be deleted.",
+                    "Rewrites stored values in the current schema, and reports whether declarations can be deleted.",
             preprocessor = OptionsFromEnvironment.class)
     static final class Migrate extends Operation {
         private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(2);

@@ -36,12 +36,12 @@ import picocli.CommandLine.Mixin;
  */
 @Command(
         name = "store",
-        footer = "%nExample:%n  ${COMMAND-FULL-NAME} --raft-addr 127.0.0.1:7000 --data-dir data",
+        footer = "%nExample:%n  ${COMMAND-FULL-NAME} --raft-address 127.0.0.1:7000 --data-dir data",
         preprocessor = SettingsFile.class,
         header = "Runs a member of a lock and key-value store with etcd's API.",
         description = {
             "",
-            "Java processes connect to --raft-addr, and etcd's clients to --listen-client-urls. The web API has the metrics,"
+            "Java processes connect to --raft-address, and etcd's clients to --listen-client-urls. The web API has the metrics,"
                     + " the health checks and the status page.",
             "",
             MemberProcess.STARTS,

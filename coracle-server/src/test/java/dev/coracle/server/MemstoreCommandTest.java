@@ -56,19 +56,19 @@ class MemstoreCommandTest {
         assertThat(run()).isEqualTo(2);
         assertThat(err.toString()).startsWith("Missing required option: '--raft-addr");
         assertThat(run("--raft-addr", "nowhere")).isEqualTo(2);
-        assertThat(err.toString()).startsWith("--raft-addr: \"nowhere\" must be host:port");
+        assertThat(err.toString()).startsWith("--raft-address: \"nowhere\" must be host:port");
         assertThat(run("--raft-addr", "127.0.0.1:0")).isEqualTo(2);
         assertThat(err.toString()).startsWith("--data-dir: is missing");
         assertThat(run("--raft-addr", "127.0.0.1:8", "--dialect", "etcd")).isEqualTo(2);
         assertThat(err.toString()).contains("\"etcd\" must be native or raft-rs");
         assertThat(run("--raft-addr", "127.0.0.1:8", "--peer-addr", "there")).isEqualTo(2);
-        assertThat(err.toString()).startsWith("--peer-addr: \"there\" must be host:port");
+        assertThat(err.toString()).startsWith("--join: \"there\" must be host:port");
         assertThat(run("--raft-addr", "127.0.0.1:8", "--peer-addr", "a:1", "--cluster-config", members.toString()))
                 .isEqualTo(2);
         assertThat(err.toString()).contains("mutually exclusive");
         assertThat(run("--raft-addr", "127.0.0.1:8", "--cluster-config", members.toString()))
                 .isEqualTo(2);
-        assertThat(err.toString()).startsWith("--raft-addr: 127.0.0.1:8 is not a member of " + members);
+        assertThat(err.toString()).startsWith("--raft-address: 127.0.0.1:8 is not a member of " + members);
         assertThat(run("--raft-addr", "127.0.0.1:8", "--segment-bytes", "7")).isEqualTo(2);
         assertThat(err.toString()).startsWith("--segment-bytes: 7 must be at least 4096");
         assertThat(run("--raft-addr", "127.0.0.1:8", "--snapshot-entries", "0")).isEqualTo(2);
@@ -93,14 +93,14 @@ class MemstoreCommandTest {
         assertThat(run("--raft-addr", "0.0.0.0:8", "--data-dir", data)).isEqualTo(2);
         assertThat(err.toString())
                 .startsWith(
-                        "--raft-addr: 0.0.0.0:8 is a wildcard address: set --advertise-addr to an address that other members can reach");
+                        "--raft-address: 0.0.0.0:8 is a wildcard address: set --advertise-address to an address that other members can reach");
         assertThat(run("--raft-addr", "127.0.0.1:8", "--peer-addr", "127.0.0.1:8", "--data-dir", data))
                 .isEqualTo(1);
-        assertThat(err.toString()).startsWith("memstore: --peer-addr: 127.0.0.1:8 is this node's own address");
+        assertThat(err.toString()).startsWith("memstore: --join: 127.0.0.1:8 is this node's own address");
         // TEST-NET-1, which no machine has.
         assertThat(run("--raft-addr", "192.0.2.1:8", "--data-dir", data)).isEqualTo(1);
         assertThat(err.toString())
-                .startsWith("memstore: cannot listen: --raft-addr: 192.0.2.1:8: ")
+                .startsWith("memstore: cannot listen: --raft-address: 192.0.2.1:8: ")
                 .contains(". It must be an address of this machine, with a free port");
         assertThat(run("--raft-addr", "127.0.0.1:8", "--data-dir", data, "--dialect", "raft-rs"))
                 .isEqualTo(1);

@@ -35,7 +35,7 @@ public record PendingGroupDeletion(GroupMetadata row, List<Long> awaited, int vo
     /** Returns an error message that explains why the group's name cannot be reused yet. */
     public String describe() {
         return "the deleted group \"" + row.name() + "\" may still run on the hosts " + awaited
-                + ", so its name is not free; start them, or remove them as lost";
+                + ", so its name is not free; start them, or run `cluster remove ID --lost` for each";
     }
 
     PendingGroupDeletion without(long host, int reported) {

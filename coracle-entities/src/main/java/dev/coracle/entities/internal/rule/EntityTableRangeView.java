@@ -129,7 +129,7 @@ class EntityTableRangeView<K, V> implements Table.View<K, V> {
                     RequestFailureReason.Kind.TOO_LARGE,
                     "limit: " + limit + " rows of \"" + place.table + "\" must not exceed "
                             + EntityHandlerRunner.MAX_READ_BYTES + " bytes, which "
-                            + found.items().size() + " have; read fewer at once");
+                            + found.items().size() + " have; read fewer at a time");
         }
         return new Page<>(
                 found.items().stream()

@@ -268,10 +268,10 @@ public abstract class MemberOptions {
         refuseUnsupported(config);
         config.warnings().forEach(ServerLoggers.MEMBER::warn);
         String listening =
-                NetworkAddressParser.parse("--raft-addr", raftAddress).toString();
+                NetworkAddressParser.parse("--raft-address", raftAddress).toString();
         String advertised = advertisedAddress == null
                 ? listening
-                : NetworkAddressParser.parse("--advertise-addr", advertisedAddress)
+                : NetworkAddressParser.parse("--advertise-address", advertisedAddress)
                         .toString();
         TlsFiles tls = certificateTrusting(null);
         Consumer<RaftBuilder<?, ?, ?>> chosen = chooseOrigin(advertised);
@@ -346,7 +346,7 @@ public abstract class MemberOptions {
         if (origin == null && !requireData) {
             config.requireNone(
                     Concern.MEMBERSHIP,
-                    "an empty member would bootstrap its own cluster: set peer_addr or cluster_config in " + table);
+                    "an empty member would bootstrap its own cluster: set join or members in " + table);
         }
     }
 
@@ -383,24 +383,24 @@ public abstract class MemberOptions {
     /** Returns the member's data directory. */
     public Path directory() {
         return dataDirectory == null
-                ? defaultDirectory(NetworkAddressParser.parse("--raft-addr", raftAddress))
+                ? defaultDirectory(NetworkAddressParser.parse("--raft-address", raftAddress))
                 : dataDirectory;
     }
 
     /** Returns the name of the command-line option that corresponds to a framework setting, for error messages. */
     private String typedName(String setting) {
         return switch (setting) {
-            case "raftAddress" -> "--raft-addr";
-            case "advertiseAddress" -> "--advertise-addr";
+            case "raftAddress" -> "--raft-address";
+            case "advertiseAddress" -> "--advertise-address";
             case "dataDirectory" -> "--data-dir";
-            case "join" -> "--peer-addr";
+            case "join" -> "--join";
             case "bootstrap" -> "--companions";
             case "founders" -> "--founders";
             case "replaces" -> "--replaces";
             case "removeLostAfter" -> "--remove-lost-after";
             case "minimumMembers" -> "--minimum-members";
             case "learner" -> "--learner";
-            case "members" -> "--cluster-config";
+            case "members" -> "--members";
             case "dialect" -> "--dialect";
             case "snapshotEntries" -> "--snapshot-entries";
             case "catchUpEntries" -> "--catch-up-entries";
@@ -426,7 +426,7 @@ public abstract class MemberOptions {
         if (origin == null) {
             return RaftBuilder::bootstrap;
         } else if (origin.peers != null) {
-            String[] peers = addresses("--peer-addr", origin.peers);
+            String[] peers = addresses("--join", origin.peers);
             return builder -> builder.join(peers);
         } else if (origin.founders != null) {
             String[] founders = addresses("--founders", origin.founders);
@@ -436,9 +436,9 @@ public abstract class MemberOptions {
             return builder -> builder.bootstrap(companions);
         } else if (origin.members != null) {
             String listOrFile = String.join(",", origin.members);
-            List<Member> members = InitialMembersParser.read("--cluster-config", listOrFile);
+            List<Member> members = InitialMembersParser.read("--members", listOrFile);
             if (members.stream().noneMatch(member -> member.address().equals(advertised))) {
-                throw new IllegalArgumentException((advertisedAddress == null ? "--raft-addr" : "--advertise-addr")
+                throw new IllegalArgumentException((advertisedAddress == null ? "--raft-address" : "--advertise-address")
                         + ": " + advertised + " is not a member of " + listOrFile + ", must be one of "
                         + members.stream().map(Member::address).collect(joining(", ")));
             }
@@ -460,7 +460,7 @@ public abstract class MemberOptions {
     private Path defaultDirectory(HostPort raftHost) {
         if (raftHost.port() == 0) {
             throw new IllegalArgumentException(
-                    "--data-dir: is missing, must be given where --raft-addr leaves the port to the system");
+                    "--data-dir: is missing, must be given if the port of --raft-address is 0");
         }
         // Avoid brackets and colons, which are special to shells and in some systems' file names.
         String name = raftHost.host().replace(':', '_') + "-" + raftHost.port();
