@@ -7,11 +7,11 @@ import dev.coracle.effects.Publisher;
 import dev.coracle.effects.Topic;
 import dev.coracle.internal.application.ExceptionCatchingRequestObserver;
 import dev.coracle.internal.application.ExceptionCatchingStorageObserver;
-import dev.coracle.internal.base.AddressValidator;
 import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.process.ServerProcessComponents;
 import dev.coracle.internal.settings.ApplicationState;
 import dev.coracle.internal.settings.EventPublisherRegistration;
+import dev.coracle.internal.settings.InitialMembersValidator;
 import dev.coracle.internal.settings.LogEntryToSkip;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.settings.UnusedSettingsDetector;
@@ -23,16 +23,12 @@ import io.grpc.ChannelCredentials;
 import io.grpc.ServerCredentials;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -260,31 +256,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      *     {@link Member.Role#LEADER}
      */
     public RaftBuilder<C, R, S> members(List<Member> members) {
-        String name = settings.name("members");
-        Set<Long> ids = new HashSet<>();
-        Set<String> addresses = new HashSet<>();
-        int leaders = 0;
-        int learners = 0;
-        for (Member member : members) {
-            AddressValidator.require(name, member.address(), 1);
-            if (!ids.add(member.id())) {
-                throw new IllegalArgumentException(name + ": duplicate ID " + Long.toUnsignedString(member.id()));
-            }
-            if (!addresses.add(member.address())) {
-                throw new IllegalArgumentException(name + ": duplicate address " + member.address());
-            }
-            leaders += member.role() == Member.Role.LEADER ? 1 : 0;
-            learners += member.role() == Member.Role.LEARNER ? 1 : 0;
-        }
-        if (learners == members.size()) {
-            throw new IllegalArgumentException(name + ": there must be at least one voter");
-        }
-        if (leaders > 1) {
-            throw new IllegalArgumentException(name + ": " + leaders + " have the role LEADER, at most one may");
-        }
-        List<Member> sorted = new ArrayList<>(members);
-        sorted.sort((a, b) -> Long.compareUnsigned(a.id(), b.id()));
-        settings.mode = new MemberConfiguration.Mode.Listed(List.copyOf(sorted));
+        settings.mode = InitialMembersValidator.listed(settings.name("members"), members);
         return this;
     }
 
@@ -311,18 +283,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      *     same list on all members, including those added later
      */
     public RaftBuilder<C, R, S> founders(String... addresses) {
-        String name = settings.name("founders");
-        if (addresses.length == 0) {
-            throw new IllegalArgumentException(name + ": give the address of at least one member");
-        }
-        Set<String> sorted = new TreeSet<>();
-        for (String address : addresses) {
-            AddressValidator.require(name, address, 1);
-            if (!sorted.add(address)) {
-                throw new IllegalArgumentException(name + ": duplicate address " + address);
-            }
-        }
-        settings.mode = new MemberConfiguration.Mode.Founders(List.copyOf(sorted));
+        settings.mode = InitialMembersValidator.founders(settings.name("founders"), addresses);
         return this;
     }
 
