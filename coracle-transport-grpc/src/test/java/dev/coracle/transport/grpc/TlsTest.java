@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
+import dev.coracle.testsupport.Await;
+import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import ch.qos.logback.core.read.ListAppender;
 import dev.coracle.contracts.MemorySnapshotStore;
 import dev.coracle.contracts.RecordingInbound;
@@ -275,5 +278,32 @@ class TlsTest {
         GrpcTransport a = open(1, InsecureChannelCredentials.create(), inbound, TransportListener.NONE);
         a.setPeer(2, b.boundAddress());
         assertThat(RecordingInbound.next(inbound.unreachable)).isEqualTo(2);
+    }
+
+    @Test
+    void theLogSuggestsTlsOnlyAfterTheSecondClosedConnection() throws Exception {
+        BlockingQueue<String> failures = new LinkedBlockingQueue<>();
+        GrpcTransport b = open(2, channel(2), new RecordingInbound(), TransportListener.NONE);
+        AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
+            @Override
+            protected void append(ILoggingEvent event) {
+                if (event.getFormattedMessage().contains(b.boundAddress() + ": cannot be reached")) {
+                    failures.add(event.getFormattedMessage());
+                }
+            }
+        };
+        appender.start();
+        Logger logger = (Logger) LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
+        Level level = logger.getLevel();
+        logger.setLevel(Level.INFO);
+        logger.addAppender(appender);
+        opened.add(() -> logger.setLevel(level));
+        opened.add(() -> logger.detachAppender(appender));
+
+        open(1, InsecureChannelCredentials.create(), new RecordingInbound(), TransportListener.NONE)
+                .setPeer(2, b.boundAddress());
+
+        assertThat(RecordingInbound.next(failures)).doesNotContain("TLS");
+        Await.untilAsserted(() -> assertThat(failures).anyMatch(line -> line.contains("a node with TLS and one without")));
     }
 }
