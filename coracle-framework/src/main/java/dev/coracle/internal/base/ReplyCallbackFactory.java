@@ -3,6 +3,7 @@ package dev.coracle.internal.base;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.RawNode;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +45,15 @@ public final class ReplyCallbackFactory {
                 onFailure.accept(failure);
             }
         };
+    }
+
+    /** Returns a thread-safe callback that passes only its first outcome to {@code outer}. */
+    public static <T> Reply<T> once(Reply<T> outer) {
+        CompletableFuture<Runnable> first = new CompletableFuture<>();
+        var unused = first.thenAccept(Runnable::run);
+        return of(
+                result -> first.complete(() -> outer.done(result)),
+                failure -> first.complete(() -> outer.failed(failure)));
     }
 
     /** Returns a callback that ignores the outcome. */

@@ -7,16 +7,16 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
-import dev.coracle.testsupport.Await;
-import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import ch.qos.logback.core.read.ListAppender;
 import dev.coracle.contracts.MemorySnapshotStore;
 import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.contracts.TransportContract;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Message;
+import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Keytool;
 import dev.coracle.transport.grpc.internal.frames.FrameConnectionTest;
+import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ServerCredentials;
@@ -304,6 +304,7 @@ class TlsTest {
                 .setPeer(2, b.boundAddress());
 
         assertThat(RecordingInbound.next(failures)).doesNotContain("TLS");
-        Await.untilAsserted(() -> assertThat(failures).anyMatch(line -> line.contains("a node with TLS and one without")));
+        Await.untilAsserted(
+                () -> assertThat(failures).anyMatch(line -> line.contains("a node with TLS and one without")));
     }
 }

@@ -44,7 +44,7 @@ record EntityAdminHandler(
         String group,
         UncommittedBatchState batch,
         TimerAndMessageQueue jobs,
-        EntityHandlerRunner<?> rules,
+        EntityHandlerRunner<?> handlers,
         PausedCommandFilter paused) {
     private static final int MAX_LISTED = 100;
     private static final int MAX_STATE_CHARS = 16_000;
@@ -175,7 +175,7 @@ record EntityAdminHandler(
         if (request.discards()) {
             jobs.remove(job);
             Optional.ofNullable(job.letter())
-                    .flatMap(letter -> rules.refundOf(
+                    .flatMap(letter -> handlers.refundOf(
                             letter,
                             RequestFailureReason.refused(Refusal.UNDELIVERED, "an operator has discarded the message")))
                     .ifPresent(batch.outgoing::add);

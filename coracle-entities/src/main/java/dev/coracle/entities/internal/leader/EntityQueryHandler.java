@@ -16,10 +16,10 @@ import dev.coracle.entities.internal.schema.ShardSchemas;
  * only proposed.
  */
 public record EntityQueryHandler(
-        ShardSchemas schemas, EntityHandlerRunner<?> rules, RowSource applied, FieldIndexMaintainer indexes) {
+        ShardSchemas schemas, EntityHandlerRunner<?> handlers, RowSource applied, FieldIndexMaintainer indexes) {
     public ShardResponse answer(ShardRequest request) {
         if (request instanceof ShardRequest.Ask ask) {
-            ShardResponse outcome = rules.run(ask, applied);
+            ShardResponse outcome = handlers.run(ask, applied);
             return outcome.problem() == null
                     ? ResponseEncoder.answerWithResult(schemas, ask, ask.query(), outcome.value())
                     : outcome;

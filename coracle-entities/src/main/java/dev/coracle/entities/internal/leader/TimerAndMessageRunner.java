@@ -21,7 +21,7 @@ record TimerAndMessageRunner(
         DecidingStateMachine.Turn<?, ?> turn,
         UncommittedBatchState batch,
         TimerAndMessageQueue jobs,
-        EntityHandlerRunner<?> rules,
+        EntityHandlerRunner<?> handlers,
         SuspectedPoisonJobTracker suspects,
         PausedCommandFilter paused,
         JobQueueScanCursors cursors) {
@@ -166,7 +166,7 @@ record TimerAndMessageRunner(
 
     private Outcome maybeRun(PendingTimerOrMessage job) {
         CommandChangeBuffer changes = new CommandChangeBuffer(batch);
-        RequestFailureReason problem = rules.run(
+        RequestFailureReason problem = handlers.run(
                         new EntityHandlerRunner.Order(
                                 job.key(),
                                 job.command(),
@@ -200,7 +200,7 @@ record TimerAndMessageRunner(
 
     private boolean maybeRefuse(PendingTimerOrMessage job, RequestFailureReason reason) {
         Optional<Batch.Send> refund =
-                Optional.ofNullable(job.letter()).flatMap(letter -> rules.refundOf(letter, reason));
+                Optional.ofNullable(job.letter()).flatMap(letter -> handlers.refundOf(letter, reason));
         if (refund.isPresent() && turn.roomBytes() == 0) {
             return false;
         }

@@ -17,7 +17,7 @@ public record OutboxAdminRequestHandler(
         EffectStatusReporter report,
         EffectEnablementPolicy beginPolicy,
         MessageGapTracker gaps,
-        GroupDeletionFence closure,
+        GroupDeletionFence deletionFence,
         EffectEntryProposer proposals,
         Runnable wakeLeader,
         long clusterId) {
@@ -48,13 +48,13 @@ public record OutboxAdminRequestHandler(
             case COMPARE -> gaps.compare(task.name(), deadlineNanos, reply, answer);
             case ACCEPT_GAP -> gaps.accept(task.name(), deadlineNanos, applied);
             case REFUSE_COMMANDS, CLOSE ->
-                closure.close(
+                deletionFence.close(
                         task.action() == OutboxAdminTask.Action.CLOSE,
                         Math.min(task.id().index(), MAX_CLOSURE_MILLIS),
                         deadlineNanos,
                         reply,
                         answer);
-            case OPEN -> log(closure.open(), deadlineNanos, applied);
+            case OPEN -> log(deletionFence.open(), deadlineNanos, applied);
         }
     }
 

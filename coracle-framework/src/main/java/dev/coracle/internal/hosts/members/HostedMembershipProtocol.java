@@ -165,11 +165,7 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
             reply.failed(node.notRunning());
             return;
         }
-        CompletableFuture<Runnable> firstOutcome = new CompletableFuture<>();
-        var unused = firstOutcome.thenAccept(Runnable::run);
-        Reply<Boolean> once = ReplyCallbackFactory.of(
-                moved -> firstOutcome.complete(() -> reply.done(moved)),
-                failure -> firstOutcome.complete(() -> reply.failed(failure)));
+        Reply<Boolean> once = ReplyCallbackFactory.once(reply);
         Runnable onAwaitingTasks = () -> {
             if (deadlineNanos - local.clock().nanoTime() < 2 * LeaderTaskContext.TRANSFER_RESERVE_NANOS) {
                 once.done(true);

@@ -15,7 +15,6 @@ import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -92,11 +91,7 @@ public final class GroupCatalogueUpdater {
      * or the host stops.
      */
     public <T> Reply<T> bounded(long deadlineNanos, Reply<T> reply) {
-        CompletableFuture<Runnable> outcome = new CompletableFuture<>();
-        var unused = outcome.thenAccept(Runnable::run);
-        Reply<T> once = ReplyCallbackFactory.of(
-                result -> outcome.complete(() -> reply.done(result)),
-                failure -> outcome.complete(() -> reply.failed(failure)));
+        Reply<T> once = ReplyCallbackFactory.once(reply);
         if (root.hasStopped()) {
             once.failed(root.notRunning());
         }

@@ -438,9 +438,10 @@ public abstract class MemberOptions {
             String listOrFile = String.join(",", origin.members);
             List<Member> members = InitialMembersParser.read("--members", listOrFile);
             if (members.stream().noneMatch(member -> member.address().equals(advertised))) {
-                throw new IllegalArgumentException((advertisedAddress == null ? "--raft-address" : "--advertise-address")
-                        + ": " + advertised + " is not a member of " + listOrFile + ", must be one of "
-                        + members.stream().map(Member::address).collect(joining(", ")));
+                throw new IllegalArgumentException(
+                        (advertisedAddress == null ? "--raft-address" : "--advertise-address")
+                                + ": " + advertised + " is not a member of " + listOrFile + ", must be one of "
+                                + members.stream().map(Member::address).collect(joining(", ")));
             }
             return builder -> builder.members(members);
         }
