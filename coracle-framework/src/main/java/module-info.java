@@ -1,4 +1,5 @@
 /** Replicated state machines on Raft, with membership changes, forwarding to the leader and linearizable reads. */
+@SuppressWarnings("module") // The entities are compiled later.
 module dev.coracle {
     requires transitive dev.coracle.node;
     requires transitive dev.coracle.codec;
@@ -12,4 +13,6 @@ module dev.coracle {
 
     exports dev.coracle;
     exports dev.coracle.effects;
+    exports dev.coracle.internal.command to
+            dev.coracle.entities;
 }

@@ -1,6 +1,5 @@
 package dev.coracle;
 
-import dev.coracle.effects.ClientEnvironment;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.Once;
 import dev.coracle.internal.application.ExceptionCatchingRequestObserver;
@@ -9,6 +8,7 @@ import dev.coracle.internal.client.ClientRequestRouteProvider;
 import dev.coracle.internal.client.MemberAdminClient;
 import dev.coracle.internal.client.NullableResultCodec;
 import dev.coracle.internal.client.StoreRpcCaller;
+import dev.coracle.internal.command.ClientEnvironment;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.SessionSequenceWindow;
 import dev.coracle.internal.request.PendingRequestTracker;
@@ -62,6 +62,10 @@ import org.jspecify.annotations.Nullable;
  * @param <R> the type of the results
  */
 public final class RaftClient<C, R extends @Nullable Object> implements Proposer<C, R>, AutoCloseable {
+    static {
+        ClientEnvironment.setAccessor(client -> ((RaftClient<?, ?>) client).commands.environment());
+    }
+
     /** A builder for a {@link RaftClient}. Only the addresses are required. */
     public static final class Builder<C, R extends @Nullable Object> {
         private final Codec<C> commands;
@@ -433,11 +437,6 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
     public <T extends @Nullable Object> CompletableFuture<T> call(
             C request, DecidingStateMachine.Mode mode, @Nullable Duration timeout, Function<R, T> reader) {
         return commands.call(request, mode, timeout == null ? commands.timeout() : timeout, reader);
-    }
-
-    /** Returns this client's clock, timer and futures. For Coracle's own modules; applications do not need this method. */
-    public ClientEnvironment environment() {
-        return commands.environment();
     }
 
     /**

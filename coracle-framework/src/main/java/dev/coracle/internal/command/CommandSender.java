@@ -6,7 +6,6 @@ import dev.coracle.CommandRefusedException;
 import dev.coracle.Consistency;
 import dev.coracle.RequestObserver;
 import dev.coracle.SessionId;
-import dev.coracle.effects.ClientEnvironment;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.Once;
 import dev.coracle.internal.base.ReplyCallbackFactory;
@@ -63,17 +62,15 @@ public final class CommandSender<C, R extends @Nullable Object> {
     private final Options<C, R> options;
     private final PendingRequestTracker requests;
     private final CommandVersionGate gate;
-    private final ClientEnvironment environment;
 
     public CommandSender(Options<C, R> options, PendingRequestTracker requests, CommandVersionGate gate) {
         this.options = options;
         this.requests = requests;
         this.gate = gate;
-        environment = new RequestSenderEnvironment(requests);
     }
 
     public ClientEnvironment environment() {
-        return environment;
+        return new ClientEnvironment(requests);
     }
 
     public Duration timeout() {

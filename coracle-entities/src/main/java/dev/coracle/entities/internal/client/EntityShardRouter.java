@@ -8,6 +8,7 @@ import dev.coracle.entities.internal.format.RequestFailureReason;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.rule.HandlerExecutionScope;
+import dev.coracle.internal.command.ClientEnvironment;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -48,7 +49,7 @@ public final class EntityShardRouter {
         public <S> CompletableFuture<S> await(EntityWait<S> wait) {
             // Waiters share their reads, so they must expect the same schema.
             Object key = List.of(ShardWaiters.class, wait.read().schema());
-            return ((ShardWaiters) client.environment().attachment(key, () -> new ShardWaiters(client))).add(wait);
+            return ((ShardWaiters) ClientEnvironment.of(client).attachment(key, () -> new ShardWaiters(client))).add(wait);
         }
     }
 

@@ -2,11 +2,11 @@ package dev.coracle.entities.internal.client;
 
 import dev.coracle.RaftClient;
 import dev.coracle.RaftException;
-import dev.coracle.effects.ClientEnvironment;
 import dev.coracle.effects.DecidingStateMachine.Mode;
 import dev.coracle.entities.internal.format.ChangePoll;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
+import dev.coracle.internal.command.ClientEnvironment;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;
@@ -64,7 +64,7 @@ final class ShardWaiters {
 
     ShardWaiters(RaftClient<ShardRequest, ShardResponse> shard) {
         this.shard = shard;
-        environment = shard.environment();
+        environment = ClientEnvironment.of(shard);
         environment.whenClosed(this::tick);
     }
 
