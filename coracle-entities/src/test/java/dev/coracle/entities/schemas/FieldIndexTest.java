@@ -77,6 +77,26 @@ class FieldIndexTest implements EntityShardRouter.Shard {
                 old -> new Order(old.status(), old.customer(), 100 * old.amount(), old.stamp(), null, "cents"));
     }
 
+    /** Has the schema of the first release, but its constructor changes the stored amounts. */
+    interface Negative {
+        record Order(Status status, Optional<Customer> customer, int amount, long stamp) {
+            public Order {
+                amount = -Math.abs(amount);
+            }
+        }
+
+        sealed interface Request {}
+
+        record Put(Data data) implements Request, Command<Order, Void> {
+            @Override
+            public Void run(Entity<Order> order) {
+                return null;
+            }
+        }
+
+        EntityType<Order> TYPE = EntityType.of("orders", Order.class, Request.class);
+    }
+
     private final RedeployableShard shard = new RedeployableShard();
     private int requests;
 
@@ -111,6 +131,17 @@ class FieldIndexTest implements EntityShardRouter.Shard {
         return shard.machine.rows().stream()
                 .filter(row -> row.key()[0] == RowKeys.FIELD_INDEXES && !FieldIndex.isMetadata(row.key()))
                 .count();
+    }
+
+    @Test
+    void aSearchFindsTheValuesThatANewConstructorHasChanged() {
+        fill(10, Orders.type(1).index("amount").index("status"));
+        assertThat(usesIndex(Negative.TYPE, "amount", -99)).as("with the old leader").isFalse();
+        shard.deploy(Negative.TYPE.index("amount").index("status"));
+        assertThat(usesIndex(Negative.TYPE, "amount", -99)).isFalse();
+        assertThat(usesIndex(Negative.TYPE, "status", Status.COOKING)).isTrue();
+        assertThat(usesIndex(Orders.type(1), "amount", 99)).isTrue();
+        assertThat(shard.machine.warnings()).singleElement().asString().contains("amount", "constructor");
     }
 
     @Test

@@ -13,6 +13,7 @@ import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.schema.EntitySchema;
+import dev.coracle.entities.internal.schema.RecordBytecode;
 import dev.coracle.entities.internal.schema.SchemaVersion;
 import dev.coracle.entities.internal.schema.StateField;
 import dev.coracle.entities.internal.schema.VersionedCodec;
@@ -82,7 +83,7 @@ public final class EntityClient<S> implements Entities<S> {
     public Entities.Selection<S> where(String path, Object value) {
         StateField field = StateField.of(version.state.schema, path);
         Set<Long> comparable = comparableSchemas.computeIfAbsent(
-                path, absent -> new CopyOnWriteArraySet<>(Set.of(version.state.schema.id)));
+                path, absent -> RecordBytecode.recordThatMayChange(schema.stateClass(), path).isPresent() ? Set.of() : new CopyOnWriteArraySet<>(Set.of(version.state.schema.id)));
         return new FieldSelection<>(router, version.state, field, field.textOf(value), comparable, reads, timeout);
     }
 

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * Implements {@link Entities#where}. Shards only rule out states, and this class compares the rest after decoding them
  * as {@code list} does.
  *
- * @param comparable the IDs of the schemas from which the field is known to be read unchanged. Searches share this set
+ * @param comparable the IDs of the schemas from which the field is known to be read unchanged. Searches share this set.
+ *     It stays empty if a record's own code may change the field
  */
 record FieldSelection<S>(
         EntityShardRouter router,
@@ -107,7 +108,7 @@ record FieldSelection<S>(
             FieldSearch.Candidates candidates = FieldSearch.Candidates.CODEC.decode(response.orThrow());
             for (byte[] encoded : candidates.otherSchemas()) {
                 ValueSchema writer = ValueSchema.withId(ValueSchema.hash(encoded), () -> encoded);
-                if (field.isReadUnchanged(writer, states)) {
+                if (!comparable.isEmpty() && field.isReadUnchanged(writer, states)) {
                     comparable.add(writer.id);
                 }
             }

@@ -10,6 +10,7 @@ import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import dev.coracle.entities.internal.format.ShardRowPage;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.rows.UncommittedRowOverlay;
+import dev.coracle.entities.internal.schema.RecordBytecode;
 import dev.coracle.entities.internal.schema.RecordedSchemas;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.StateField;
@@ -201,6 +202,11 @@ public final class FieldIndexMaintainer {
     }
 
     private @Nullable String problemOf(String path) {
+        Optional<Class<?>> changing = RecordBytecode.recordThatMayChange(schemas.type.stateClass(), path);
+        if (changing.isPresent()) {
+            return "contains stored values, which the constructor or accessor of " + changing.get().getSimpleName()
+                    + " may change. Normalize the field in your commands instead";
+        }
         CompleteIndex built = completeIndexOn(path).orElse(null);
         if (built == null) {
             long visited = stored.stream()
