@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.HostClient;
 import dev.coracle.Member;
+import dev.coracle.Raft;
 import dev.coracle.RaftHost;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.internal.shard.InMemoryShard;
@@ -12,9 +13,11 @@ import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.testkit.internal.world.SimProcess;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
+import java.util.OptionalInt;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -86,17 +89,16 @@ final class OrderCluster implements AutoCloseable {
                 () -> join(client.placement().handle((status, failure) -> failure == null && status.isSettled())));
     }
 
-    /** Returns the host that leads a key's shard, or -1 if the status names none. */
+    /** Returns the host that leads a key's shard. Asks all hosts, because each knows only its own replicas. */
     int leaderOf(String key) {
         String shard = Orders.NAME + "/"
                 + hosts[0].shards(Orders.NAME, ShardGroupTypeFactory.ofClient(Orders.NAME))
                         .indexOf(key);
-        return (int) join(client.status()).groups().stream()
-                        .filter(group -> group.name().equals(shard))
-                        .mapToLong(group -> group.leader())
-                        .findFirst()
-                        .orElse(0)
-                - 1;
+        Supplier<OptionalInt> leader = () -> IntStream.range(0, hosts.length)
+                .filter(host -> hosts[host].replica(shard).filter(Raft::isLeader).isPresent())
+                .findFirst();
+        await("a leader", () -> leader.get().isPresent());
+        return leader.get().orElseThrow();
     }
 
     void await(String goal, BooleanSupplier condition) {

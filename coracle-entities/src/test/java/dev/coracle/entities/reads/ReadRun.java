@@ -25,7 +25,9 @@ import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
@@ -198,6 +200,7 @@ public final class ReadRun {
 
     /** Upgrades, rolls back, or changes only the indexes. Hosts of both releases lead in turn. */
     private void deploy() {
+        EntityType<Stored> previous = type;
         release = release == 3 ? 3 : 1 + random.nextInt(release + 1);
         type = withRandomIndexes();
         connect();
@@ -206,7 +209,25 @@ public final class ReadRun {
             cluster.succeeds(cluster.client.transferLeadership(anyShard(), anyHostId()));
             writeDuring(() -> {});
             search();
+            searchLocally(host, type, true);
+            if (host + 1 < cluster.hosts.length) {
+                searchLocally(host + 1, previous, release < 3);
+            }
         }));
+    }
+
+    /** Searches a host's own replicas. A release from before the conversion may refuse the converted states. */
+    private void searchLocally(int host, EntityType<Stored> hostType, boolean mustSucceed) {
+        var page = Entities.of(cluster.hosts[host], hostType)
+                .withConsistency(Consistency.STALE)
+                .withTimeout(mustSucceed ? PATIENCE : Duration.ofMillis(100))
+                .where("status", Status.COOKING)
+                .list("", 20);
+        if (mustSucceed || cluster.succeeds(page)) {
+            for (Stored order : cluster.join(page).values()) {
+                require(committed.contains(order.data()), Promise.STALE, "a stale search returns " + order);
+            }
+        }
     }
 
     private void move() {
@@ -220,9 +241,6 @@ public final class ReadRun {
         String key = anyKey();
         write(Map.of(key, newData()), () -> {});
         int leader = cluster.leaderOf(key);
-        if (leader < 0) {
-            return;
-        }
         Entities<Stored> local = Entities.of(cluster.hosts[leader], type).withTimeout(Duration.ofMillis(300));
         EntityRef<Stored> leased = local.withConsistency(Consistency.LEASE).of(key);
         cluster.succeeds(leased.find());
@@ -266,16 +284,25 @@ public final class ReadRun {
         }
         writeDuring(() -> {});
         waitDuring(() -> {
-            // A restore is refused while hosts still count as unresponsive.
-            cluster.processes.run(Duration.ofSeconds(5));
-            cluster.operate(
-                    () -> cluster.client.restore(GroupRestore.ofHosts(new ByteArrayInputStream(file.toByteArray()))
-                            .replacing()
-                            .publishing()));
+            restore(file.toByteArray());
             cluster.awaitHealthy();
             model.clear();
             model.putAll(saved);
         });
+    }
+
+    private void restore(byte[] backup) {
+        Callable<?> restore = () -> cluster.client.restore(GroupRestore.ofHosts(new ByteArrayInputStream(backup)).replacing().publishing());
+        try {
+            cluster.operate(restore);
+        } catch (CompletionException e) {
+            // The planner remembers for a few seconds that a host was down. The refused request probes it again.
+            if (!e.getMessage().contains("may still run on the hosts")) {
+                throw e;
+            }
+            cluster.processes.run(Duration.ofMillis(200));
+            cluster.operate(restore);
+        }
     }
 
     private String anyShard() {
