@@ -78,7 +78,7 @@ class ClusterReadsTest {
     @Test
     void waitsAreLimitedAndCancellingFreesCapacity() {
         var waits = IntStream.range(0, 10_000)
-                .mapToObj(i -> orders.of("k" + i % 2500).await(order -> true, HOUR))
+                .mapToObj(i -> orders.of("k" + i % 5000).await(order -> true, HOUR))
                 .toList();
         assertThat(failureOf(orders.of("a").await(order -> true, HOUR))).isEqualTo(RaftException.Kind.OVERLOADED);
         Entities<Stored> second = cluster.operate(() -> Entities.of(cluster.client, TYPE));
@@ -90,8 +90,17 @@ class ClusterReadsTest {
         assertThat(failureOf(orders.of("a").await(order -> true, Duration.ofSeconds(15))))
                 .isEqualTo(RaftException.Kind.TIMED_OUT);
 
-        IntStream.range(0, 2500).mapToObj(i -> put("k" + i)).toList().forEach(cluster::join);
+        IntStream.range(0, 5000).mapToObj(i -> put("k" + i)).toList().forEach(cluster::join);
         assertThat(waits.subList(1, waits.size())).allMatch(wait -> cluster.join(wait) != null);
+    }
+
+    @Test
+    void aLongWaitOnABusyShardStillNoticesItsChangeSoon() {
+        var wait = orders.of("a").await(order -> true, HOUR);
+        cluster.processes.run(Duration.ofSeconds(20));
+        IntStream.range(0, 20).forEach(i -> put("k" + i).join());
+        put("a").join();
+        assertThat(cluster.processes.runUntilDone(wait, Duration.ofMillis(600))).isTrue();
     }
 
     @Test

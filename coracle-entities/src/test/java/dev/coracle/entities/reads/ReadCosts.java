@@ -13,10 +13,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
-/** Prints the processor time of idle waits and of indexed pages on one real host. Takes an empty data directory. */
+/** Prints the processor time of idle waits and of indexed pages on one real host. Takes an empty data directory, and {@code waits} or {@code pages}. */
 public final class ReadCosts {
     private static final int PAGES = 150;
-    private static final int IDLE_SECONDS = 15;
+    private static final int IDLE_SECONDS = 4;
 
     private ReadCosts() {}
 
@@ -28,17 +28,41 @@ public final class ReadCosts {
                 .requestTimeout(Duration.ofMinutes(1))
                 .start()) {
             Entities<Stored> orders = Entities.of(host, type);
+            if (arguments[1].equals("waits")) {
+                measureWaits(orders);
+                return;
+            }
             fill(orders, 0, 100_000);
-            System.out.printf("no waits: %.3f cores%n", idleCores());
-            var waits = IntStream.range(0, 10_000)
-                    .mapToObj(i -> orders.of("k" + i).await(order -> false, Duration.ofHours(1)))
-                    .toList();
-            System.out.printf("10,000 waits: %.3f cores%n", idleCores());
-            waits.forEach(wait -> wait.cancel(false));
             measurePages(orders, 100_000);
             fill(orders, 100_000, 1_000_000);
             measurePages(orders, 1_000_000);
         }
+    }
+
+    private static void measureWaits(Entities<Stored> orders) throws InterruptedException {
+        fill(orders, 0, 10_000);
+        microsPerCommand(orders, 1, 3000);
+        for (int count : new int[] {0, 10_000, 0, 10_000, 0, 10_000}) {
+            var waits = IntStream.range(0, count)
+                    .mapToObj(i -> orders.of("k" + i).await(order -> false, Duration.ofHours(1)))
+                    .toList();
+            System.out.printf(
+                    "%,d waits: %.3f cores while idle, %d us per single command, %d us per command in bursts of 64%n",
+                    count, idleCores(), microsPerCommand(orders, 1, 1500), microsPerCommand(orders, 64, 200));
+            waits.forEach(wait -> wait.cancel(false));
+        }
+    }
+
+    /** Writes entities that nobody awaits. */
+    private static long microsPerCommand(Entities<Stored> orders, int burst, int bursts) {
+        long before = cpuMillis();
+        for (int first = 0; first < burst * bursts; first += burst) {
+            IntStream.range(first, first + burst)
+                    .mapToObj(i -> orders.of("w" + i % 2000).call(Orders.put(1, Data.of(Status.PAYING, (int) before + i))))
+                    .toList()
+                    .forEach(CompletableFuture::join);
+        }
+        return 1000 * (cpuMillis() - before) / burst / bursts;
     }
 
     /** Stores orders, of which each 100 have the same amount. */

@@ -37,7 +37,10 @@ final class ShardWaiters {
     /** The minimum time between two polls. Without it, a busy shard would serve one poll per batch. */
     private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    /** The interval at which timeouts are checked and failed requests are retried. */
+    /** While only other entities change, the interval is a tenth of the time since the last activity, up to this limit. */
+    private static final long MAX_POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
+
+    /** The interval at which timeouts are checked, and failed or delayed requests are sent. */
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private record Waiter<S>(EntityWait<S> spec, long deadlineNanos, long number, CompletableFuture<S> result) {
@@ -58,6 +61,8 @@ final class ShardWaiters {
     private ChangePoll nextPoll = ChangePoll.FIRST;
     private @Nullable RaftException lastFailure;
     private long lastNumber;
+    private long lastActivityNanos;
+    private long lastPollNanos;
     private boolean isPolling;
     private boolean isTicking;
     private boolean isBackingOff;
@@ -65,6 +70,7 @@ final class ShardWaiters {
     ShardWaiters(RaftClient<ShardRequest, ShardResponse> shard) {
         this.shard = shard;
         environment = ClientEnvironment.of(shard);
+        lastPollNanos = environment.nanoTime() - MAX_POLL_INTERVAL_NANOS;
         environment.whenClosed(this::tick);
     }
 
@@ -94,7 +100,7 @@ final class ShardWaiters {
             byDeadline.add(waiter);
             byKey.computeIfAbsent(waiter.key(), key -> new TreeSet<>(ShardWaiters::compare))
                     .add(waiter);
-            unread.add(waiter.key());
+            markUnread(waiter.key());
             startsTicking = !isTicking;
             isTicking = true;
         }
@@ -158,7 +164,10 @@ final class ShardWaiters {
         if (isBackingOff || byKey.isEmpty()) {
             return null;
         }
-        if (!isPolling) {
+        long nowNanos = environment.nanoTime();
+        long intervalNanos = Math.min(MAX_POLL_INTERVAL_NANOS, (nowNanos - lastActivityNanos) / 10);
+        if (!isPolling && nowNanos - lastPollNanos >= intervalNanos) {
+            lastPollNanos = nowNanos;
             isPolling = true;
             ChangePoll poll = nextPoll;
             return () -> poll(poll);
@@ -195,6 +204,10 @@ final class ShardWaiters {
     }
 
     private synchronized void onChanges(ChangePoll.Changes changes) {
+        if (changes.next().position() - nextPoll.position() > ChangePoll.MAX_KEYS / 4) {
+            // Poll more often, because a gap would require reading all keys.
+            lastActivityNanos = environment.nanoTime();
+        }
         nextPoll = changes.next();
         lastFailure = unread.isEmpty() ? null : lastFailure;
         (changes.hasGap() ? byKey.keySet() : changes.keys()).forEach(this::markUnread);
@@ -203,6 +216,7 @@ final class ShardWaiters {
     private synchronized void markUnread(String key) {
         if (byKey.containsKey(key)) {
             unread.add(key);
+            lastActivityNanos = environment.nanoTime();
         }
     }
 

@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 public record ChangePoll(@Nullable UUID feed, long position) implements ShardRequest {
     public static final ChangePoll FIRST = new ChangePoll(null, 0);
 
+    /** The number of changes that a leader remembers. A caller that falls further behind gets a gap. */
+    public static final int MAX_KEYS = 4096;
+
     /**
      * The response to a poll.
      *

@@ -22,7 +22,6 @@ public final class StateChangeFeed {
     /** The longest time for which a poll is held. */
     private static final Duration HOLD = Duration.ofSeconds(2);
 
-    private static final int MAX_KEYS = 2048;
     private static final int MAX_HELD_POLLS = 1024;
 
     private record HeldPoll(ChangePoll poll, CompletableFuture<ShardResponse> response) {}
@@ -79,12 +78,12 @@ public final class StateChangeFeed {
             if (write.key()[0] == RowKeys.STATE) {
                 position++;
                 newestFirst.addFirst(write.key());
-                if (newestFirst.size() > MAX_KEYS) {
+                if (newestFirst.size() > ChangePoll.MAX_KEYS) {
                     newestFirst.removeLast();
                 }
             }
         }
-        if (position - lastServedPosition > MAX_KEYS) {
+        if (position - lastServedPosition > ChangePoll.MAX_KEYS) {
             stopRecording();
         }
         return position > before;
