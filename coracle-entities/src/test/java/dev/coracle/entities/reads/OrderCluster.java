@@ -95,7 +95,8 @@ final class OrderCluster implements AutoCloseable {
                 + hosts[0].shards(Orders.NAME, ShardGroupTypeFactory.ofClient(Orders.NAME))
                         .indexOf(key);
         Supplier<OptionalInt> leader = () -> IntStream.range(0, hosts.length)
-                .filter(host -> hosts[host].replica(shard).filter(Raft::isLeader).isPresent())
+                .filter(host ->
+                        hosts[host].replica(shard).filter(Raft::isLeader).isPresent())
                 .findFirst();
         await("a leader", () -> leader.get().isPresent());
         return leader.get().orElseThrow();

@@ -58,7 +58,8 @@ public final class ReadCosts {
         long before = cpuMillis();
         for (int first = 0; first < burst * bursts; first += burst) {
             IntStream.range(first, first + burst)
-                    .mapToObj(i -> orders.of("w" + i % 2000).call(Orders.put(1, Data.of(Status.PAYING, (int) before + i))))
+                    .mapToObj(i ->
+                            orders.of("w" + i % 2000).call(Orders.put(1, Data.of(Status.PAYING, (int) before + i))))
                     .toList()
                     .forEach(CompletableFuture::join);
         }

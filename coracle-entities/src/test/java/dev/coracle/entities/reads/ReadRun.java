@@ -292,7 +292,9 @@ public final class ReadRun {
     }
 
     private void restore(byte[] backup) {
-        Callable<?> restore = () -> cluster.client.restore(GroupRestore.ofHosts(new ByteArrayInputStream(backup)).replacing().publishing());
+        Callable<?> restore = () -> cluster.client.restore(GroupRestore.ofHosts(new ByteArrayInputStream(backup))
+                .replacing()
+                .publishing());
         try {
             cluster.operate(restore);
         } catch (CompletionException e) {

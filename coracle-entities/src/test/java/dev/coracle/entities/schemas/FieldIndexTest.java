@@ -136,7 +136,9 @@ class FieldIndexTest implements EntityShardRouter.Shard {
     @Test
     void aSearchFindsTheValuesThatANewConstructorHasChanged() {
         fill(10, Orders.type(1).index("amount").index("status"));
-        assertThat(usesIndex(Negative.TYPE, "amount", -99)).as("with the old leader").isFalse();
+        assertThat(usesIndex(Negative.TYPE, "amount", -99))
+                .as("with the old leader")
+                .isFalse();
         shard.deploy(Negative.TYPE.index("amount").index("status"));
         assertThat(usesIndex(Negative.TYPE, "amount", -99)).isFalse();
         assertThat(usesIndex(Negative.TYPE, "status", Status.COOKING)).isTrue();

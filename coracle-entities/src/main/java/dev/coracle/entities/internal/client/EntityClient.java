@@ -83,7 +83,11 @@ public final class EntityClient<S> implements Entities<S> {
     public Entities.Selection<S> where(String path, Object value) {
         StateField field = StateField.of(version.state.schema, path);
         Set<Long> comparable = comparableSchemas.computeIfAbsent(
-                path, absent -> RecordBytecode.recordThatMayChange(schema.stateClass(), path).isPresent() ? Set.of() : new CopyOnWriteArraySet<>(Set.of(version.state.schema.id)));
+                path,
+                absent -> RecordBytecode.recordThatMayChange(schema.stateClass(), path)
+                                .isPresent()
+                        ? Set.of()
+                        : new CopyOnWriteArraySet<>(Set.of(version.state.schema.id)));
         return new FieldSelection<>(router, version.state, field, field.textOf(value), comparable, reads, timeout);
     }
 

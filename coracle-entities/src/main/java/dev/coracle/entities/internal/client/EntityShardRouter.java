@@ -49,7 +49,8 @@ public final class EntityShardRouter {
         public <S> CompletableFuture<S> await(EntityWait<S> wait) {
             // Waiters share their reads, so they must expect the same schema.
             Object key = List.of(ShardWaiters.class, wait.read().schema());
-            return ((ShardWaiters) ClientEnvironment.of(client).attachment(key, () -> new ShardWaiters(client))).add(wait);
+            return ((ShardWaiters) ClientEnvironment.of(client).attachment(key, () -> new ShardWaiters(client)))
+                    .add(wait);
         }
     }
 

@@ -47,7 +47,8 @@ public final class RecordBytecode {
     private static final ClassValue<Set<String>> UNCHANGED_FIELDS = new ClassValue<>() {
         @Override
         protected Set<String> computeValue(Class<?> type) {
-            try (InputStream file = type.getResourceAsStream("/" + type.getName().replace('.', '/') + ".class")) {
+            try (InputStream file =
+                    type.getResourceAsStream("/" + type.getName().replace('.', '/') + ".class")) {
                 return file == null ? Set.of() : unchangedFields(type, file.readAllBytes());
             } catch (IOException unreadable) {
                 return Set.of();

@@ -13,7 +13,16 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class RecordBytecodeTest {
-    record Compact(long checked, String trimmed, double plain, String required, String defaulted, int small, int large, String masked) {
+    @SuppressWarnings("SelfAssignment") // Applications use this idiom.
+    record Compact(
+            long checked,
+            String trimmed,
+            double plain,
+            String required,
+            String defaulted,
+            int small,
+            int large,
+            String masked) {
         Compact {
             Objects.checkIndex(checked, 1L << 40);
             trimmed = switch (trimmed) {
@@ -60,22 +69,27 @@ class RecordBytecodeTest {
     void validationLeavesAFieldUnchangedAndOtherAssignmentsDoNot() throws IOException {
         assertThat(RecordBytecode.unchangedFields(Compact.class, classFile(Compact.class)))
                 .containsOnly("checked", "plain", "required");
-        assertThat(RecordBytecode.unchangedFields(Explicit.class, classFile(Explicit.class))).containsOnly("kept");
+        assertThat(RecordBytecode.unchangedFields(Explicit.class, classFile(Explicit.class)))
+                .containsOnly("kept");
     }
 
     @Test
     void eachRecordOnAPathIsChecked() {
         for (String prefix : List.of("optional.", "box.content.content.")) {
-            assertThat(RecordBytecode.recordThatMayChange(State.class, prefix + "kept")).isEmpty();
-            assertThat(RecordBytecode.recordThatMayChange(State.class, prefix + "first")).contains(Explicit.class);
+            assertThat(RecordBytecode.recordThatMayChange(State.class, prefix + "kept"))
+                    .isEmpty();
+            assertThat(RecordBytecode.recordThatMayChange(State.class, prefix + "first"))
+                    .contains(Explicit.class);
         }
-        assertThat(RecordBytecode.recordThatMayChange(State.class, "replaced.kept")).contains(State.class);
+        assertThat(RecordBytecode.recordThatMayChange(State.class, "replaced.kept"))
+                .contains(State.class);
     }
 
     @Test
     void aCorruptClassFileCausesNoException() throws IOException {
         byte[] file = classFile(Compact.class);
-        assertThat(RecordBytecode.unchangedFields(Compact.class, Arrays.copyOf(file, 100))).isEmpty();
+        assertThat(RecordBytecode.unchangedFields(Compact.class, Arrays.copyOf(file, 100)))
+                .isEmpty();
         for (int seed = 0; seed < file.length; seed++) {
             byte[] corrupt = file.clone();
             corrupt[seed] = (byte) new Random(seed).nextInt();

@@ -138,7 +138,7 @@ public final class RestorePlanner {
         if (silent.size() > Math.max(0, group.staying().size() - 1) / 2) {
             throw new IllegalArgumentException("\"" + group.name() + "\" may still run on the hosts " + silent
                     + ", which do not answer; start them, or run `cluster remove ID --lost` for each."
- + " If they have just restarted, try again");
+                    + " If they have just restarted, try again");
         }
     }
 
