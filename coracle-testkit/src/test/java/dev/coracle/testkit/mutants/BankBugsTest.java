@@ -1,5 +1,13 @@
 package dev.coracle.testkit.mutants;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.contracts.mutants.MutatingClassLoader;
+import dev.coracle.testsupport.Ports;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import dev.coracle.contracts.mutants.MutantDetectionHints;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
@@ -10,9 +18,18 @@ import org.junit.jupiter.api.TestFactory;
 @Tag("long")
 @Tag("background")
 class BankBugsTest {
+    @Test
+    void aScriptFindsTheGroupThatABackupMisses(@TempDir Path intact, @TempDir Path mutated) throws Exception {
+        assertThat(BackupDuringCreationScenario.run(intact, "127.0.0.1:" + Ports.free())).containsExactlyInAnyOrder("bank", "new");
+        try (MutatingClassLoader copy = HarnessHunt.plant(BankBugs.MISSED_GROUP)) {
+            assertThat(copy.call("testkit.mutants.BackupDuringCreationScenario", "run", mutated, "127.0.0.1:" + Ports.free())).isEqualTo(List.of("bank"));
+        }
+    }
+
     @TestFactory
     Stream<DynamicTest> isFoundByItsInvariant() {
         return BankBugs.ALL.stream()
+                .filter(bug -> !bug.equals(BankBugs.MISSED_GROUP))
                 .filter(MutantDetectionHints::isHunted)
                 .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> StoreBugsTest.requireFound(bug)));
     }

@@ -48,11 +48,10 @@ final class HarnessHunt {
     }
 
     private static Optional<Found> hunt(Mutant mutant, int seeds, Predicate<String> counts) throws Exception {
-        Map<String, String> planted = Map.of(mutant.file(), mutant.plantIn(MutatingClassLoader.source(mutant.file())));
         List<Long> known = KNOWN.placeOf(mutant).stream().map(Long::valueOf).toList();
         LongStream others = LongStream.rangeClosed(1, seeds).filter(seed -> !known.contains(seed));
         Optional<Found> found = search(
-                planted,
+                sourcesWith(mutant),
                 LongStream.concat(known.stream().mapToLong(Long::longValue), others),
                 counts,
                 simulationFor(mutant));
@@ -60,6 +59,15 @@ final class HarnessHunt {
             KNOWN.found(mutant, Long.toString(found.get().seed()));
         }
         return found;
+    }
+
+    /** Returns a copy of the project that has the bug. */
+    static MutatingClassLoader plant(Mutant mutant) {
+        return new MutatingClassLoader(FOLDERS, MutatingClassLoader.compile(FOLDERS, sourcesWith(mutant)));
+    }
+
+    private static Map<String, String> sourcesWith(Mutant mutant) {
+        return Map.of(mutant.file(), mutant.plantIn(MutatingClassLoader.source(mutant.file())));
     }
 
     /** Recompiles these files without a bug, and returns the first seed that fails nevertheless. */
