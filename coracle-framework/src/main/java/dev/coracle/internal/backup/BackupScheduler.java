@@ -186,6 +186,8 @@ public final class BackupScheduler {
                 if (hasData.getAsBoolean()) {
                     clusterFailed = false;
                     backUpIfDue();
+                } else {
+                    postpone();
                 }
                 failures.set(0);
             } catch (Throwable e) {
@@ -200,12 +202,16 @@ public final class BackupScheduler {
             ended = true;
         }
 
+        private void postpone() {
+            retryNanos = nanoTime() + Math.min(interval.toNanos(), START_DELAY_NANOS);
+        }
+
         private void backUpIfDue() throws IOException {
             if (table.get().isRehearsal(identity.clusterId())) {
                 warn(
                         "this cluster is a rehearsal, and takes no scheduled backups until `cluster effects --release`",
                         null);
-                retryNanos = nanoTime() + Math.min(interval.toNanos(), START_DELAY_NANOS);
+                postpone();
                 return;
             }
             ScheduledBackupListing existing = new ScheduledBackupListing(target, identity, table.get());
