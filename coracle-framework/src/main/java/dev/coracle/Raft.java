@@ -537,8 +537,9 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * takes a snapshot and blocks until it has been written, so it must not be called from a query or from the state
      * machine.
      *
-     * <p>The backup counts as the {@linkplain #lastBackup last backup} once the stream has been flushed. A
-     * {@linkplain RaftBuilder#backupEvery scheduled backup} counts only after it has been stored durably.
+     * <p>The backup counts as the {@linkplain #lastBackup last backup} once the stream has been flushed, so
+     * use a stream whose data is durable by then, such as a file that was opened with {@code SYNC}. A
+     * {@linkplain RaftBuilder#backupEvery scheduled backup} counts only after its target has stored it durably.
      *
      * @param out the stream to write to, which is not closed
      * @throws IOException if writing to the stream fails
@@ -616,6 +617,16 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      */
     public Optional<Instant> lastBackup() {
         return engineOrRoot().context().lastBackup().time();
+    }
+
+    /**
+     * Adds a sentence to the {@linkplain MemberReport#advice advice} of this member or its host, and returns an action
+     * that removes it. For Coracle's own modules; applications do not need this method.
+     */
+    public Runnable addAdvice(String text) {
+        List<String> advice = engineOrRoot().context().advice();
+        advice.add(Objects.requireNonNull(text, "text"));
+        return () -> advice.remove(text);
     }
 
     static <T extends @Nullable Object> T await(CompletableFuture<T> future) {

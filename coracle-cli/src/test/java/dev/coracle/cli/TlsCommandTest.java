@@ -2,6 +2,8 @@ package dev.coracle.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.RaftHost;
+import dev.coracle.etcd.EtcdServer;
 import dev.coracle.store.Store;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
@@ -51,6 +53,26 @@ class TlsCommandTest {
         assertThat(run(2, "cluster", "status", at, option + "x")).contains("--tls-file: ", "cluster.pemx");
         assertThat(run(2, "store", member, data, option, "--cert-roles"))
                 .contains("cannot be combined with --tls-file");
+    }
+
+    @Test
+    void theStatusNamesAnEtcdPortWhileItIsOpen() throws Exception {
+        try (RaftHost host = RaftHost.builder()
+                        .raftAddress("127.0.0.1:" + Ports.free())
+                        .dataDirectory(folder)
+                        .segmentBytes(1 << 20)
+                        .group(Store.GROUP, Store.TYPE)
+                        .start();
+                Store store = Store.builder().on(host)) {
+            host.awaitLeaders(Await.TIMEOUT).join();
+            String at = "--at=" + host.raftAddress();
+            try (EtcdServer etcd = EtcdServer.builder("http://0.0.0.0:0", "http://127.0.0.1:0").start(store)) {
+                Await.untilAsserted(() -> assertThat(run(0, "cluster", "status", at))
+                        .contains("advice: etcd's API at " + etcd.urls().get(0) + " is open")
+                        .containsOnlyOnce("etcd's API"));
+            }
+            Await.untilAsserted(() -> assertThat(run(0, "cluster", "status", at)).doesNotContain("etcd's API"));
+        }
     }
 
     @ParameterizedTest

@@ -25,6 +25,7 @@ import io.grpc.InsecureServerCredentials;
 import io.grpc.ServerCredentials;
 import io.grpc.TlsServerCredentials;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,6 +36,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * A server that exposes a store member through etcd's v3 API, so that {@code etcdctl} and etcd clients in any language
@@ -204,6 +206,7 @@ public final class EtcdServer implements AutoCloseable {
     private final ClientPorts ports;
     private final GrpcMethodRegistry methods;
     private final List<URI> urls = new ArrayList<>();
+    private final List<Runnable> adviceRemovals = new ArrayList<>();
 
     private EtcdServer(Store store, ServerResourceLimits limits, Runnable beforeStep) {
         backend = new LocalStoreBackend(store, readers);
@@ -237,7 +240,15 @@ public final class EtcdServer implements AutoCloseable {
             ServerCredentials credentials = ClientUrls.isEncrypted(url)
                     ? Objects.requireNonNull(settings.tls)
                     : InsecureServerCredentials.create();
-            urls.add(ClientUrls.withPort(url, ports.listen(url, credentials, methods, gateway)));
+            InetSocketAddress address = ports.listen(url, credentials, methods, gateway);
+            URI bound = ClientUrls.withPort(url, address.getPort());
+            urls.add(bound);
+            if (!address.getAddress().isLoopbackAddress() && admitsAnyone(credentials)) {
+                String advice = "etcd's API at " + bound + " is open without mutual TLS, so anyone who can reach it"
+                        + " can read and change all keys; use an https URL with client certificates";
+                LoggerFactory.getLogger(EtcdServer.class).warn(advice);
+                adviceRemovals.add(raft.addAdvice(advice));
+            }
         }
         advertiser.advertise(
                 settings.advertisedUrls.isEmpty()
@@ -255,6 +266,12 @@ public final class EtcdServer implements AutoCloseable {
                         task -> DaemonThreadFactory.named("coracle-etcd-close")
                                 .newThread(task)
                                 .start());
+    }
+
+    private static boolean admitsAnyone(ServerCredentials credentials) {
+        return credentials instanceof InsecureServerCredentials
+                || (credentials instanceof TlsServerCredentials tls
+                        && tls.getClientAuth() != TlsServerCredentials.ClientAuth.REQUIRE);
     }
 
     private void addServices(Builder settings, ClientUrlAdvertiser advertiser) {
@@ -295,5 +312,7 @@ public final class EtcdServer implements AutoCloseable {
         backend.beginClosing();
         ClassLoaderLeakGuard.run(() -> ports.close(methods::stop));
         readers.shutdown();
+        adviceRemovals.forEach(Runnable::run);
+        adviceRemovals.clear();
     }
 }

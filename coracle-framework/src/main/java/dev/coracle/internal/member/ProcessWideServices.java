@@ -86,10 +86,8 @@ public interface ProcessWideServices {
 
     List<String> certificateWarnings();
 
-    /** Returns recommendations for the operator, which do not count as warnings. */
-    default List<String> advice() {
-        return List.of();
-    }
+    /** Returns the process's mutable, thread-safe list of recommendations, which do not count as warnings. */
+    List<String> advice();
 
     /** Returns the other groups that this member's process runs. Not called before {@link RaftMemberComponents#prepare}. */
     default HostedGroupsStatus hostedGroups() {

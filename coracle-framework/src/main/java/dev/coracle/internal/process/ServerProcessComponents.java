@@ -82,6 +82,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -222,7 +223,7 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
         this.hosting = hosting;
         this.directory = directory;
         this.certificate = certificate;
-        advice = OpenPortDetector.check(settings, world);
+        advice = new CopyOnWriteArrayList<>(OpenPortDetector.check(settings, world));
 
         lifecycle = resources.lifecycle;
         worker = resources.worker;

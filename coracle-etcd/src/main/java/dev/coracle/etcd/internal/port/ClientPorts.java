@@ -98,8 +98,8 @@ public final class ClientPorts {
         }
     }
 
-    /** Listens at a URL, and returns the port. */
-    public int listen(URI url, ServerCredentials credentials, GrpcMethodRegistry methods, JsonApiGateway gateway)
+    /** Listens at a URL, and returns the bound address. */
+    public InetSocketAddress listen(URI url, ServerCredentials credentials, GrpcMethodRegistry methods, JsonApiGateway gateway)
             throws IOException {
         HostPort named = ClientUrls.address(url);
         InetSocketAddress address = new InetSocketAddress(named.host(), named.port());
@@ -125,7 +125,7 @@ public final class ClientPorts {
                 .build();
         servers.add(server);
         try {
-            return server.start().getPort();
+            return new InetSocketAddress(address.getAddress(), server.start().getPort());
         } catch (IOException e) {
             throw new IOException(
                     url + ": " + Objects.requireNonNullElse(e.getCause(), e).getMessage(), e);

@@ -80,6 +80,11 @@ record HostToReplicaServiceProvider(
     }
 
     @Override
+    public List<String> advice() {
+        return root.advice();
+    }
+
+    @Override
     public Optional<Instant> certificateExpiry() {
         return root.certificateExpiry();
     }

@@ -166,17 +166,10 @@ public final class StoreOptions extends MemberOptions {
      * Checks that a client URL's address can be bound. Called before the member starts, because a member that joined
      * its cluster and then failed to bind would leave the cluster with a member that is down.
      */
-    private void probe(URI url) throws IOException {
+    private static void probe(URI url) throws IOException {
         try (ServerSocket socket = new ServerSocket()) {
             HostPort address = HostPort.parse(url.getRawAuthority(), LISTEN);
             socket.bind(new InetSocketAddress(address.host(), address.port()));
-            if ((url.getScheme().equals("http") || noClientCertificates)
-                    && !socket.getInetAddress().isLoopbackAddress()) {
-                ServerLoggers.STORE.warn(
-                        "{}: whoever reaches {} may read and change all keys; only https with clients' certificates keeps others out",
-                        LISTEN,
-                        url);
-            }
         } catch (IOException e) {
             throw new IOException(MemberProcess.CANNOT_LISTEN + LISTEN + ": " + url + ": " + e.getMessage(), e);
         }
