@@ -84,12 +84,8 @@ final class MembershipCommands {
             } else {
                 Optional<PlacementStatus> placement = placement(cluster, reports);
                 print(reports, problems, placement, out);
-                lastBackup
-                        .join()
-                        .ifPresent(time -> out.printf(
-                                "%nlast backup: %s ago%n",
-                                ClusterStatusFormatter.duration(Duration.ofMillis(
-                                        Math.max(0, System.currentTimeMillis() - time.toEpochMilli())))));
+                out.println();
+                out.println(lastBackup.join().map(MembershipCommands::describeBackup).orElse("no known backup"));
                 reports.stream()
                         .flatMap(report -> report.advice().stream())
                         .distinct()
@@ -104,6 +100,11 @@ final class MembershipCommands {
             }
             return problems.isEmpty() ? 0 : 1;
         }
+    }
+
+    private static String describeBackup(Instant time) {
+        Duration age = Duration.ofMillis(Math.max(0, System.currentTimeMillis() - time.toEpochMilli()));
+        return "last backup: " + ClusterStatusFormatter.duration(age) + " ago";
     }
 
     /** Returns the placement, unless the members are not hosts, are too old for the request, or do not respond. */

@@ -93,6 +93,7 @@ class BackupScheduleAndRehearsalTest {
     void aScheduledBackupIsCheckedRehearsedAndReleased(boolean withoutGroups) throws Exception {
         try (RaftHost original = host("original").start()) {
             awaitStatus(original.raftAddress(), "does not exist; create or mount it");
+            awaitStatus(original.raftAddress(), "no known backup");
             Files.createDirectory(root.resolve("backups"));
             awaitStatus(original.raftAddress(), "last backup: ");
             assertThat(run("status", "--json", "--at", original.raftAddress())).contains("lastBackup");
