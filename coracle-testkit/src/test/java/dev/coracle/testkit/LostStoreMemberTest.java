@@ -10,7 +10,6 @@ import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -66,7 +65,7 @@ class LostStoreMemberTest {
     }
 
     private void start(int host) {
-        List<String> founders = world.addresses().subList(0, 3);
+        String[] founders = world.addresses().subList(0, 3).toArray(String[]::new);
         SimProcess process = world.boot(world.host(host));
         process.start(() -> {
             try {
