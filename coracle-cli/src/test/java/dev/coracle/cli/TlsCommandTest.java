@@ -66,12 +66,14 @@ class TlsCommandTest {
                 Store store = Store.builder().on(host)) {
             host.awaitLeaders(Await.TIMEOUT).join();
             String at = "--at=" + host.raftAddress();
-            try (EtcdServer etcd = EtcdServer.builder("http://0.0.0.0:0", "http://127.0.0.1:0").start(store)) {
+            try (EtcdServer etcd =
+                    EtcdServer.builder("http://0.0.0.0:0", "http://127.0.0.1:0").start(store)) {
                 Await.untilAsserted(() -> assertThat(run(0, "cluster", "status", at))
                         .contains("advice: etcd's API at " + etcd.urls().get(0) + " is open")
                         .containsOnlyOnce("etcd's API"));
             }
-            Await.untilAsserted(() -> assertThat(run(0, "cluster", "status", at)).doesNotContain("etcd's API"));
+            Await.untilAsserted(
+                    () -> assertThat(run(0, "cluster", "status", at)).doesNotContain("etcd's API"));
         }
     }
 

@@ -85,7 +85,10 @@ final class MembershipCommands {
                 Optional<PlacementStatus> placement = placement(cluster, reports);
                 print(reports, problems, placement, out);
                 out.println();
-                out.println(lastBackup.join().map(MembershipCommands::describeBackup).orElse("no known backup"));
+                out.println(lastBackup
+                        .join()
+                        .map(MembershipCommands::describeBackup)
+                        .orElse("no known backup"));
                 reports.stream()
                         .flatMap(report -> report.advice().stream())
                         .distinct()

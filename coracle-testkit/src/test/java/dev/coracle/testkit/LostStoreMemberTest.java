@@ -61,7 +61,8 @@ class LostStoreMemberTest {
         assertThat(members.get(2).members())
                 .noneMatch(member -> member.role() == Member.Role.LEARNER)
                 .map(Member::address)
-                .containsExactlyInAnyOrderElementsOf(IntStream.of(hosts).mapToObj(world::address).toList());
+                .containsExactlyInAnyOrderElementsOf(
+                        IntStream.of(hosts).mapToObj(world::address).toList());
     }
 
     private void start(int host) {
@@ -69,11 +70,13 @@ class LostStoreMemberTest {
         SimProcess process = world.boot(world.host(host));
         process.start(() -> {
             try {
-                Store store = Store.builder().world(process.world()).start(member -> member.raftAddress(world.address(host))
-                        .dataDirectory(Path.of("/data"))
-                        .segmentBytes(1 << 16)
-                        .founders(founders)
-                        .removeLostAfter(WAIT, 3));
+                Store store = Store.builder()
+                        .world(process.world())
+                        .start(member -> member.raftAddress(world.address(host))
+                                .dataDirectory(Path.of("/data"))
+                                .segmentBytes(1 << 16)
+                                .founders(founders)
+                                .removeLostAfter(WAIT, 3));
                 members.put(host, store.member().orElseThrow());
             } catch (Exception e) {
                 world.violated(Invariant.RECOVERY, "host " + host + " did not start", e);

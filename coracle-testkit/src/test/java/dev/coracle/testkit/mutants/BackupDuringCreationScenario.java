@@ -76,7 +76,8 @@ public final class BackupDuringCreationScenario {
             if (!sent.getNow(false)) {
                 throw new AssertionError("no message was sent during the backup");
             }
-            return BackupSummary.check(new ByteArrayInputStream(backup.toByteArray())).groups();
+            return BackupSummary.check(new ByteArrayInputStream(backup.toByteArray()))
+                    .groups();
         }
     }
 }

@@ -9,11 +9,11 @@ final class BankBugs {
 
     /** Few seeds create a group at the right moment, so {@link BackupDuringCreationScenario} finds this bug. */
     static final Mutant MISSED_GROUP = new Mutant(
-                    "a backup misses a group that is created meanwhile",
-                    "BACKUP_COMPLETE",
-                    "internal/backup/ConsistentBackupWriter.java",
-                    "return selection.headOf(catalogue);",
-                    "return selection.headOf(catalogue.deleted() == first.deleted() ? first : catalogue);");
+            "a backup misses a group that is created meanwhile",
+            "BACKUP_COMPLETE",
+            "internal/backup/ConsistentBackupWriter.java",
+            "return selection.headOf(catalogue);",
+            "return selection.headOf(catalogue.deleted() == first.deleted() ? first : catalogue);");
 
     static final List<Mutant> ALL = List.of(
             new Mutant(

@@ -2,17 +2,17 @@ package dev.coracle.testkit.mutants;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.contracts.mutants.MutantDetectionHints;
 import dev.coracle.contracts.mutants.MutatingClassLoader;
 import dev.coracle.testsupport.Ports;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import dev.coracle.contracts.mutants.MutantDetectionHints;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Plants each of the {@link BankBugs}, and runs seeds until one shows it. */
 @Tag("long")
@@ -20,9 +20,15 @@ import org.junit.jupiter.api.TestFactory;
 class BankBugsTest {
     @Test
     void aScriptFindsTheGroupThatABackupMisses(@TempDir Path intact, @TempDir Path mutated) throws Exception {
-        assertThat(BackupDuringCreationScenario.run(intact, "127.0.0.1:" + Ports.free())).containsExactlyInAnyOrder("bank", "new");
+        assertThat(BackupDuringCreationScenario.run(intact, "127.0.0.1:" + Ports.free()))
+                .containsExactlyInAnyOrder("bank", "new");
         try (MutatingClassLoader copy = HarnessHunt.plant(BankBugs.MISSED_GROUP)) {
-            assertThat(copy.call("testkit.mutants.BackupDuringCreationScenario", "run", mutated, "127.0.0.1:" + Ports.free())).isEqualTo(List.of("bank"));
+            assertThat(copy.call(
+                            "testkit.mutants.BackupDuringCreationScenario",
+                            "run",
+                            mutated,
+                            "127.0.0.1:" + Ports.free()))
+                    .isEqualTo(List.of("bank"));
         }
     }
 

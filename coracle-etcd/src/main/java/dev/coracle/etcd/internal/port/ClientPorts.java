@@ -99,7 +99,8 @@ public final class ClientPorts {
     }
 
     /** Listens at a URL, and returns the bound address. */
-    public InetSocketAddress listen(URI url, ServerCredentials credentials, GrpcMethodRegistry methods, JsonApiGateway gateway)
+    public InetSocketAddress listen(
+            URI url, ServerCredentials credentials, GrpcMethodRegistry methods, JsonApiGateway gateway)
             throws IOException {
         HostPort named = ClientUrls.address(url);
         InetSocketAddress address = new InetSocketAddress(named.host(), named.port());
