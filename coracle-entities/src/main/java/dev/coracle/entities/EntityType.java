@@ -181,9 +181,13 @@ public interface EntityType<S> {
      * If the function throws, the request that read the value fails, and the value stays unchanged. An older version of
      * the application cannot read a converted value.
      *
+     * <p>Give {@code current} a higher {@link SchemaRevision} than {@code former}. Otherwise Coracle must infer from a
+     * value's fields whether the value needs the function, and a new cluster cannot notice that the function was deleted.
+     *
      * @param former a class with the fields or constants that {@code current} had before. To convert a class that was
      *     removed from a sealed interface, keep that class's simple name, and pass the interface as {@code current}
-     * @throws IllegalArgumentException if both classes have the same fields, so that their values cannot be told apart
+     * @throws IllegalArgumentException if both classes have the same fields and revision, or if {@code former} has a
+     *     revision above 1 that {@code current} does not exceed
      */
     default <O, N> EntityType<S> migrate(Class<O> former, Class<N> current, Function<? super O, ? extends N> function) {
         Objects.requireNonNull(function, "function");

@@ -22,6 +22,7 @@ import static net.bytebuddy.jar.asm.Opcodes.PUTFIELD;
 import static net.bytebuddy.jar.asm.Opcodes.RETURN;
 import static net.bytebuddy.jar.asm.Opcodes.V17;
 
+import dev.coracle.entities.SchemaRevision;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -110,6 +111,12 @@ class GeneratedClasses extends ClassLoader {
             values.visitInsn(AASTORE);
         }
         finish(values, ARETURN);
+    }
+
+    void setRevision(String name, int revision) {
+        var annotation = classes.get(name).visitAnnotation(Type.getDescriptor(SchemaRevision.class), true);
+        annotation.visit("value", revision);
+        annotation.visitEnd();
     }
 
     private ClassWriter add(String name, int flags, String parent, List<String> interfaces) {

@@ -5,6 +5,7 @@ import static dev.coracle.entities.schemas.RandomVersion.pick;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -57,7 +58,9 @@ final class HistoryModel {
         FUNCTION_ADDING,
         FUNCTION_REMOVING,
         FUNCTION_TO_TEXT,
-        FUNCTION_UNDOING;
+        FUNCTION_UNDOING,
+        FUNCTION_WIDENING,
+        FUNCTION_KEEPING_FIELDS;
 
         boolean isFunction() {
             return compareTo(DROP) > 0;
@@ -101,7 +104,11 @@ final class HistoryModel {
     private final Random random;
     private int nextId = COLOR + 1;
 
-    HistoryModel(Random random) {
+    /** The first release whose functions increase the revision of their class. */
+    private final int revisedFrom;
+
+    HistoryModel(Random random, int revisedFrom) {
+        this.revisedFrom = revisedFrom;
         this.random = random;
         Field nested = newField(random.nextBoolean() ? Type.NESTED : Type.NESTED_LIST);
         releases.add(new EnumMap<>(Map.of(
@@ -128,13 +135,26 @@ final class HistoryModel {
         return releases.get(release).get(part);
     }
 
+    boolean alwaysUsesRevisions() {
+        return revisedFrom == 0;
+    }
+
+    int revision(Part part, int release) {
+        return 1
+                + (int) IntStream.rangeClosed(revisedFrom, release)
+                        .filter(each -> version(each, part).change.isFunction())
+                        .count();
+    }
+
     /** Adds a release. It may reuse the names that no release since {@code oldest} has. */
     void addRelease(int oldest) {
         Map<Part, Version> release = new EnumMap<>(Part.class);
         for (Part part : Part.values()) {
             List<Change> changes = part == Part.COLOR
                     ? List.of(Change.ADD, Change.REORDER, Change.RENAME, Change.FUNCTION_REMOVING)
-                    : List.of(Change.values());
+                    : List.copyOf(EnumSet.range(
+                            Change.NONE,
+                            releases.size() < revisedFrom ? Change.FUNCTION_UNDOING : Change.FUNCTION_KEEPING_FIELDS));
             Change change = random.nextInt(part == Part.OUTER ? 1 : 3) == 0 ? pick(changes, random) : Change.NONE;
             release.put(part, change(part, change, oldest));
         }
@@ -150,7 +170,7 @@ final class HistoryModel {
         Field field = pick(editable, random);
         int index = fields.indexOf(field);
         boolean isPossible = switch (change) {
-            case WIDEN -> field.type.compareTo(Type.OPTIONAL) < 0;
+            case WIDEN, FUNCTION_WIDENING -> field.type.compareTo(Type.OPTIONAL) < 0;
             case DROP, FUNCTION_REMOVING -> editable.size() > 1;
             case FUNCTION_KEEPING_NAMES, FUNCTION_TO_TEXT -> field.type.isPrimitive();
             case FUNCTION_UNDOING ->
@@ -158,7 +178,7 @@ final class HistoryModel {
             default -> true;
         };
         switch (isPossible ? change : Change.NONE) {
-            case NONE -> {}
+            case NONE, FUNCTION_KEEPING_FIELDS -> {}
             case ADD, FUNCTION_ADDING ->
                 fields.add(
                         random.nextInt(fields.size() + 1),
@@ -168,13 +188,21 @@ final class HistoryModel {
                                 part == Part.COLOR ? Type.COLOR : Type.values()[random.nextInt(5)]));
             case FUNCTION_UNDOING -> fields = version(latest() - 1, part).fields;
             case REORDER -> Collections.shuffle(fields, random);
-            case WIDEN -> fields.set(index, new Field(field.id, field.name, Type.values()[field.type.ordinal() + 1]));
+            case WIDEN, FUNCTION_WIDENING ->
+                fields.set(index, new Field(field.id, field.name, Type.values()[field.type.ordinal() + 1]));
             case RENAME, FUNCTION_RENAMING ->
                 fields.set(index, new Field(field.id, freeName(part, oldest), field.type));
             case DROP, FUNCTION_REMOVING -> fields.remove(index);
             case FUNCTION_KEEPING_NAMES ->
                 fields.set(index, new Field(field.id, field.name, field.type == Type.INT ? Type.LONG : Type.INT));
             case FUNCTION_TO_TEXT -> fields.set(index, new Field(field.id, field.name, Type.TEXT));
+        }
+        if (alwaysUsesRevisions()
+                && change == Change.WIDEN
+                && field.type == Type.LONG
+                && version(0, part).withId(field.id) == null) {
+            // The manual asks for a function to box a field that older backups lack.
+            return new Version(Change.FUNCTION_WIDENING, fields);
         }
         return new Version(isPossible ? change : Change.NONE, fields);
     }
@@ -213,6 +241,7 @@ final class HistoryModel {
                 Version output = version(release, part);
                 List<Map<Part, Version>> later = releases.subList(release, latest());
                 if (output.change.isFunction()
+                        && release < revisedFrom
                         && version(release - 1, part).fields.stream()
                                 .anyMatch(field -> later.stream()
                                                 .anyMatch(
@@ -225,12 +254,13 @@ final class HistoryModel {
         return false;
     }
 
-    /** Returns true if a class has returned to its fields from before a function, in any order, since the given release. */
+    /** Returns true if a class has returned to its fields and revision from before a function, since the given release. */
     boolean repeatsLayout(int since) {
         return Stream.of(Part.values())
                 .anyMatch(part -> IntStream.range(since, latest())
                         .anyMatch(old -> IntStream.rangeClosed(old + 1, latest())
                                 .anyMatch(later -> hasFunction(part, old, later)
+                                        && revision(part, old) == revision(part, later)
                                         && version(old, part)
                                                 .layout()
                                                 .equals(version(later, part).layout()))));
@@ -241,9 +271,10 @@ final class HistoryModel {
                 .anyMatch(release -> version(release, part).change.isFunction());
     }
 
-    /** Returns true if a function adds no field name, in which case a file's schema may be ambiguous. */
+    /** Returns true if a function adds no field name or revision, in which case a file's schema may be ambiguous. */
     boolean hasFunctionWithoutNewName() {
         return releases.stream()
+                .limit(revisedFrom)
                 .flatMap(release -> release.values().stream())
                 .anyMatch(version -> version.change == Change.FUNCTION_KEEPING_NAMES
                         || version.change == Change.FUNCTION_REMOVING

@@ -154,6 +154,7 @@ public final class HistoryRelease {
         } else {
             classes.addRecord(nameOf(part, release), fields);
         }
+        classes.setRevision(nameOf(part, release), model.revision(part, release));
     }
 
     private void declare(Part part, boolean forgetsLatest) {

@@ -26,6 +26,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Deploys one random history on a shard, and compares each value that a release reads with the {@link HistoryModel}. */
 final class HistoryRun {
@@ -61,11 +62,13 @@ final class HistoryRun {
     HistoryRun(long seed, Path schemaFile) {
         this.schemaFile = schemaFile;
         random = new Random(new SplittableRandom(seed).nextLong());
-        model = new HistoryModel(random);
+        // An application uses revisions always, from some release on, or never.
+        int revisedFrom = seed % 3 == 0 ? 0 : seed % 3 == 1 ? 2 + random.nextInt(3) : Integer.MAX_VALUE;
+        model = new HistoryModel(random, revisedFrom);
         style = pick(List.of(Style.values()), random);
         usesSchemaFile = seed % 4 == 0;
         shard.level = 9 + random.nextInt(2);
-        trace.add("seed " + seed + ", " + style + ", level " + shard.level);
+        trace.add("seed " + seed + ", " + style + ", level " + shard.level + ", revisions from " + revisedFrom);
     }
 
     void run() throws IOException {
@@ -160,8 +163,9 @@ final class HistoryRun {
     private HistoryRelease withMistake() {
         Part part = pick(List.of(Part.values()), random);
         boolean forgets = random.nextBoolean()
-                && EnumSet.of(Change.RENAME, Change.DROP, Change.FUNCTION_REMOVING, Change.FUNCTION_TO_TEXT)
-                        .contains(model.version(model.latest(), part).change());
+                && (model.revision(part, model.latest()) > model.revision(part, model.latest() - 1)
+                        || EnumSet.of(Change.RENAME, Change.DROP, Change.FUNCTION_REMOVING, Change.FUNCTION_TO_TEXT)
+                                .contains(model.version(model.latest(), part).change()));
         trace.add(forgets ? "forget the change of " + part : "delete declarations too early");
         return new HistoryRelease(
                 model, style, forgets ? oldest : random.nextInt(oldest, model.latest()), forgets ? part : null);
@@ -357,10 +361,12 @@ final class HistoryRun {
     }
 
     private void useCopy() throws IOException {
-        if (copy != null && copy.release.number >= oldest && random.nextBoolean()) {
+        boolean lacksFunction = copy != null
+                && Stream.of(Part.values())
+                        .anyMatch(part -> model.revision(part, copy.release.number) < model.revision(part, oldest));
+        if (lacksFunction || (copy != null && copy.release.number >= oldest && random.nextBoolean())) {
             RedeployableShard other = new RedeployableShard(shard);
-            // A backup does not show whether it is from before a function, or from after the return to its layout.
-            boolean isBackup = random.nextBoolean() && !model.repeatsLayout(copy.release.number);
+            boolean isBackup = random.nextBoolean();
             if (isBackup) {
                 other.machine = copy.backup;
             }
@@ -373,7 +379,8 @@ final class HistoryRun {
                 }
             } catch (IOException | RuntimeException e) {
                 require(
-                        ((model.hasFunctionWithoutNewName() || model.repeatsLayout(0))
+                        lacksFunction
+                                || ((model.hasFunctionWithoutNewName() || model.repeatsLayout(0))
                                         && e.toString().matches(".*(may have been migrated|is not determined).*"))
                                 || model.reusesName(copy.release.oldest),
                         "an import is refused: " + e);
@@ -390,7 +397,7 @@ final class HistoryRun {
                                 .call(current.readState())
                                 .join()));
             }
-        } else if (random.nextInt(6) == 0) {
+        } else if (random.nextInt(4) == 0) {
             trace.add("export and back up");
             copy = new Copy(current, new TreeMap<>(states), shard.exportFile(), shard.machine);
             shard.deploy(current.type);
@@ -414,7 +421,7 @@ final class HistoryRun {
         String subject = what + " of release " + value.release + " in " + reader;
         try {
             Map<Integer, Long> actual = reader.parse(read.get());
-            if (expected != null && what.equals("a copy")) {
+            if (expected != null && what.equals("a copy") && !model.alwaysUsesRevisions()) {
                 // A copy and its reader are the same whether a field was added as a box, or was boxed later.
                 expected.entrySet()
                         .removeIf(field -> field.getValue() == 0

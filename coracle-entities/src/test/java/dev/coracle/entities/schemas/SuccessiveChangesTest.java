@@ -272,6 +272,28 @@ class SuccessiveChangesTest {
     }
 
     @Test
+    void tablesThatAlreadyShareAFunctionKeepIt() throws IOException {
+        deploy(Small.BARE.tables(Table.of("prices", Long.class, Long.class), Table.of("fees", Long.class, Long.class)));
+        shard.importFile("""
+    {"kind":"state","key":"a","state":{"amount":1}}
+    {"kind":"row","key":"a","table":"prices","rowKey":1,"value":5}
+    {"kind":"row","key":"a","table":"fees","rowKey":1,"value":3}
+    """.getBytes(UTF_8));
+        Table<Long, String> prices = Table.of("prices", Long.class, String.class);
+        Table<Long, String> fees = Table.of("fees", Long.class, String.class);
+        deploy(Small.BARE
+                .tables(prices, fees)
+                .migrateTable(prices, Long.class, String.class, cents -> cents + " cents")
+                .migrateTable(fees, Long.class, String.class, cents -> cents + " cents"));
+        // Release ead0210e records the same schemas and declarations for one shared function.
+        removeNotes();
+        for (EntityType<?> version : List.of(Small.BARE, Wide.BARE)) {
+            deploy(version.tables(prices, fees).migrate(Long.class, String.class, cents -> cents + " cents"));
+            assertThat(new String(shard.exportFile(), UTF_8)).contains("5 cents", "3 cents");
+        }
+    }
+
+    @Test
     void aRollbackWithoutATableDoesNotForgetItsFunction() {
         deploy(Small.BARE);
         deploy(Small.BARE.tables(Table.of("prices", Long.class, Integer.class)));

@@ -27,7 +27,7 @@ class ValueConversionTest {
 
     private record Version(Class<?> type, DeclaredSchemaChanges declarations) {
         ValueSchema schema() {
-            return ValueSchema.decode(ValueSchema.of(declarations.typeOf(Codec.ofType(type))).bytes);
+            return ValueSchema.decode(ValueSchema.of(declarations.typeOf(type)).bytes);
         }
 
         SchemaToSchemaValueConverter from(Version writer) {

@@ -91,7 +91,8 @@ public final class ConversionConsistencyCheck {
             // No function can convert between a primitive and its wrapper.
             return NumberConversion.widens(stored, previous) && NumberConversion.widens(previous, stored);
         }
-        return direct.hasSeveralRoutes(stored.name)
+        return stored.revision == previous.revision
+                && direct.hasSeveralRoutes(stored.name)
                 && stored.hasFunctions()
                 && stored.migratedFrom.equals(previous.migratedFrom)
                 && (!stored.hasAmbiguousSignature() || stored.hasSameStructure(previous));

@@ -12,14 +12,33 @@ final class DeclarationAdvice {
                     + ".class, old -> ...), or use migrateTable for a table. If a table has " + to.name
                     + " values, that function converts only rows, so convert other values to a record";
         }
-        String name = (owner == null ? to : owner).name;
-        return "Keep the old class as " + name + "V1, and add .migrate(" + name + "V1.class, " + name
-                + ".class, old -> ...)";
+        SchemaTypeNode type = owner == null ? to : owner;
+        String copy = type.name + "V" + type.revision;
+        return "Keep the old class as " + copy + ", and add .migrate(" + copy + ".class, " + type.name
+                + ".class, old -> ...)" + (type.canBeRevised() ? ". " + nextRevision(type) : "");
+    }
+
+    static String nextRevision(SchemaTypeNode type) {
+        return "Annotate " + type.name + " with @SchemaRevision(" + (type.revision + 1) + ")";
+    }
+
+    static String otherRevision(SchemaTypeNode from, SchemaTypeNode to) {
+        return from.revision > to.revision
+                ? to.name + " was migrated by a newer version to revision " + from.revision
+                        + ". Deploy that version, or restore its @SchemaRevision"
+                : "No function converts " + from.name + " from revision " + from.revision + " to " + to.revision + ". "
+                        + directFunction(from, to);
+    }
+
+    static String cycle(SchemaTypeNode from) {
+        return "It is not determined whether " + from.describe() + " was written before or after the functions that"
+                + " lead back to its fields. If they are new, give each result a higher @SchemaRevision. Otherwise deploy"
+                + " the version that wrote the values, and then each later version in turn";
     }
 
     /** Recommends a function whose input has exactly the written fields. */
     static String directFunction(SchemaTypeNode from, SchemaTypeNode to) {
-        return (from.hasSameStructure(to) ? "Rename a field of " + to.name + ", keep" : "Keep") + " the class "
+        return (from.hasSameStructure(to) && to.canBeRevised() ? nextRevision(to) + ", keep" : "Keep") + " the class "
                 + from.describe() + " as Old" + from.name + ", and add .migrate(Old" + from.name + ".class, " + to.name
                 + ".class, old -> ...)";
     }

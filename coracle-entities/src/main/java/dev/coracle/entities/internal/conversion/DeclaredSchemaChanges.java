@@ -2,6 +2,7 @@ package dev.coracle.entities.internal.conversion;
 
 import dev.coracle.Codec;
 import java.lang.reflect.RecordComponent;
+import java.lang.reflect.Type;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -96,16 +97,21 @@ public record DeclaredSchemaChanges(
     }
 
     public DeclaredSchemaChanges migration(Migration migration) {
-        SchemaTypeNode source = NONE.typeOf(Codec.ofType(migration.source));
-        SchemaTypeNode target = NONE.typeOf(Codec.ofType(migration.target));
+        SchemaTypeNode source = NONE.typeOf(migration.source);
+        SchemaTypeNode target = NONE.typeOf(migration.target);
         if (!migration.table.isEmpty() && !(source.isScalar() && target.isScalar())) {
             throw new IllegalArgumentException("migrateTable: " + source.name + " and " + target.name
                     + " must be JDK types; use migrate for your own classes");
         }
+        if (source.isRevised() && target.canBeRevised() && target.revision <= source.revision) {
+            throw new IllegalArgumentException(
+                    "migrate: " + source.name + " has revision " + source.revision + ", so " + target.name
+                            + " needs a higher one; annotate it with @SchemaRevision(" + (source.revision + 1) + ")");
+        }
         if (source.hasSameStructure(target)) {
             throw new IllegalArgumentException(
                     "migrate: " + source.name + " and " + target.name
-                            + " have the same fields, so their values cannot be told apart; rename the field whose meaning changes");
+                            + " have the same fields, so their values cannot be told apart; give the new record a higher @SchemaRevision, or rename the field whose meaning changes");
         }
         return new DeclaredSchemaChanges(annotations, formerTables, formerTasks, append(migrations, migration))
                 .with(type -> {
@@ -115,9 +121,11 @@ public record DeclaredSchemaChanges(
                 });
     }
 
-    /** Returns the type of a codec's values, annotated with the declared schema changes. */
-    public SchemaTypeNode typeOf(Codec.Shaped<?> codec) {
-        SchemaTypeNode root = SchemaSerializer.decode(codec.shape());
+    /** Returns the schema of a Java type, with its revisions and the declared schema changes. */
+    public SchemaTypeNode typeOf(Type javaType) {
+        SchemaTypeNode root = SchemaSerializer.decode(Codec.ofType(javaType).shape());
+        RevisionAnnotations revisions = new RevisionAnnotations(javaType);
+        root.reachableTypes().forEach(type -> type.revision = revisions.revisionOf(type));
         SchemaSerializer.indexesOf(root).keySet().forEach(type -> annotations.forEach(each -> each.accept(type)));
         return root;
     }
@@ -134,15 +142,15 @@ public record DeclaredSchemaChanges(
     public List<ValueMigration> resolveMigrationsOf(String table) {
         List<ValueMigration> resolved = migrations.stream()
                 .filter(migration -> migration.table.equals(table)
-                        || !NONE.typeOf(Codec.ofType(migration.source)).isScalar())
+                        || !NONE.typeOf(migration.source).isScalar())
                 .map(migration -> {
                     Codec.Shaped<@Nullable Object> source = Codec.ofType(migration.source);
                     Codec.Shaped<@Nullable Object> target = Codec.ofType(migration.target);
                     return new ValueMigration(
-                            typeOf(source),
-                            ValueSchema.of(typeOf(source)),
+                            typeOf(migration.source),
+                            ValueSchema.of(typeOf(migration.source)),
                             source,
-                            ValueSchema.of(typeOf(target)),
+                            ValueSchema.of(typeOf(migration.target)),
                             target,
                             migration.function);
                 })
@@ -166,7 +174,7 @@ public record DeclaredSchemaChanges(
         return new DeclaredSchemaChanges(append(annotations, annotation), formerTables, formerTasks, migrations);
     }
 
-    private static boolean describes(SchemaTypeNode type, Class<?> recordOrEnum) {
+    static boolean describes(SchemaTypeNode type, Class<?> recordOrEnum) {
         return type.name.equals(recordOrEnum.getSimpleName())
                 && type.fieldNames().equals(namesOf(recordOrEnum));
     }

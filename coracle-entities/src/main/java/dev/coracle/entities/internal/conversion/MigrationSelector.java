@@ -1,8 +1,6 @@
 package dev.coracle.entities.internal.conversion;
 
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -10,7 +8,10 @@ import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Selects the application's functions that lead from a written type to the reader's type. */
+/**
+ * Selects the functions that lead from a written type's revision to the reader's. Each function increases the revision,
+ * and the converter copies fields only between equal revisions. No function can therefore be skipped or repeated.
+ */
 final class MigrationSelector {
     /**
      * The result of a selection.
@@ -24,208 +25,66 @@ final class MigrationSelector {
 
     private final SchemaTypeNode from;
     private final SchemaTypeNode to;
-    private final BiPredicate<SchemaTypeNode, SchemaTypeNode> fits;
+    private final List<List<ValueMigration>> paths;
 
-    /** The paths that consist of functions which the value may still need, shortest first. */
-    private final List<List<ValueMigration>> paths = new ArrayList<>();
+    MigrationSelector(SchemaTypeNode from, SchemaTypeNode to, List<ValueMigration> migrations) {
+        this.from = from;
+        this.to = to;
+        boolean isUpToDate = to.canBeRevised() && from.revision >= to.revision;
+        paths = isUpToDate ? List.of() : pathsBetween(from, to, migrations, (function, rest) -> true);
+    }
+
+    /** Returns true if functions without revisions may be involved, which only {@link MigrationInference} can select. */
+    boolean needsInference() {
+        return !from.isRevised()
+                && (!to.isRevised() || !from.kind.equals(to.kind) || from.hasFunctions() || paths.size() > 1);
+    }
 
     /**
-     * Creates a selector for one pair of types.
+     * Selects the shortest path. If different classes have the written revision, one must be a copy of the written type.
      *
-     * @param fits tests whether all fields of one type have a declared place in another type
+     * @param fits tests whether all written fields have a declared place in a function's input
      */
-    MigrationSelector(
+    Selection select(Predicate<ValueMigration> fits) {
+        List<List<ValueMigration>> fitting =
+                paths.stream().filter(path -> fits.test(path.get(0))).toList();
+        if (fitting.isEmpty()) {
+            return paths.isEmpty() ? Selection.NONE : new Selection(paths.get(0), false);
+        }
+        SchemaTypeNode input = fitting.get(0).get(0).input();
+        boolean hasOneInput = fitting.stream()
+                .allMatch(path -> input.hasSameStructure(path.get(0).input()));
+        return fitting.stream()
+                .filter(path -> hasOneInput || from.isDescribedBy(path.get(0).input(), to))
+                .findFirst()
+                .map(path -> new Selection(path, true))
+                .orElse(new Selection(fitting.get(0), false));
+    }
+
+    /**
+     * Returns the chains of functions that start at the revision of {@code from} and end at {@code to}, shortest first.
+     *
+     * @param mayPrecede tests whether a function may be put in front of a chain
+     */
+    static List<List<ValueMigration>> pathsBetween(
             SchemaTypeNode from,
             SchemaTypeNode to,
             List<ValueMigration> migrations,
-            BiPredicate<SchemaTypeNode, SchemaTypeNode> fits) {
-        this.from = from;
-        this.to = to;
-        this.fits = fits;
+            BiPredicate<ValueMigration, List<ValueMigration>> mayPrecede) {
         Set<ValueMigration> seen = new HashSet<>();
+        List<List<ValueMigration>> paths = new ArrayList<>();
         paths.add(List.of());
         for (int i = 0; i < paths.size(); i++) {
             List<ValueMigration> rest = paths.get(i);
-            for (ValueMigration migration : migrations) {
-                // A value that lists a function has passed the earlier ones, unless they have the same signature.
-                if (migration.produces(startOf(rest))
-                        && !hasPassed(migration)
-                        && (rest.isEmpty() || !isListed(rest.get(0)) || isListed(migration))
-                        && seen.add(migration)) {
-                    paths.add(Stream.concat(Stream.of(migration), rest.stream()).toList());
+            for (ValueMigration function : migrations) {
+                if (function.produces(rest.isEmpty() ? to : rest.get(0).input())
+                        && mayPrecede.test(function, rest)
+                        && seen.add(function)) {
+                    paths.add(Stream.concat(Stream.of(function), rest.stream()).toList());
                 }
             }
         }
-        paths.remove(0);
-    }
-
-    /**
-     * Selects a path.
-     *
-     * @param isRecorded tests whether the shard has recorded a function as the first one for the written type
-     */
-    Selection select(Predicate<ValueMigration> isRecorded) {
-        if (paths.isEmpty() || from.kind.equals("Void")) {
-            return Selection.NONE;
-        }
-        List<List<ValueMigration>> recorded = filter(paths, path -> isRecorded.test(path.get(0)));
-        if (recorded.isEmpty() && from.hasSameStructure(to)) {
-            return Selection.NONE;
-        }
-        List<List<ValueMigration>> fitting = recorded.isEmpty() ? fittingPaths() : recorded;
-        List<List<ValueMigration>> exact = filter(fitting, path -> from.hasSameStructure(startOf(path)));
-        if (exact.isEmpty()) {
-            exact = filter(fitting, path -> from.isDescribedBy(startOf(path), to));
-        }
-        if (!exact.isEmpty()) {
-            return new Selection(exact.get(0), true);
-        }
-        boolean listsAllFunctions =
-                !to.hasFunctionUnknownTo(from) && from.migratedFrom.size() >= to.migratedFrom.size();
-        if (recorded.isEmpty() && from.hasFunctions() && listsAllFunctions && from.isDescribedBy(to, to)) {
-            // Only nested classes have changed since the value was written.
-            return Selection.NONE;
-        }
-        List<List<ValueMigration>> copies = filter(paths, path -> from.isDescribedBy(startOf(path), to));
-        if (recorded.isEmpty() && !copies.isEmpty()) {
-            // The function is meant for this type, but a nested class lacks a declaration.
-            return new Selection(copies.get(0), false);
-        }
-        if (recorded.isEmpty()) {
-            List<List<ValueMigration>> ambiguous = filter(fitting, path -> mayLieBetween(path.get(0)));
-            if (!ambiguous.isEmpty()) {
-                return new Selection(ambiguous.get(0), false);
-            }
-            // A listed function remains a candidate only if an earlier function has the same signature.
-            fitting = filter(
-                    fitting,
-                    path -> !isListed(path.get(0))
-                            || (sharesSignature(path) && !resemblesOutput(path))
-                            || hasEarlierOrder(path.get(0)));
-        }
-        List<List<ValueMigration>> reordered =
-                filter(fitting, path -> isListed(path.get(0)) && isReorderedInput(path.get(0)));
-        if (reordered.size() == 1) {
-            return new Selection(reordered.get(0), true);
-        }
-        for (List<ValueMigration> path : fitting) {
-            if (fitting.stream().allMatch(other -> precedes(path, other))) {
-                boolean mayHavePassed = isListed(path.get(0))
-                        && path.stream().anyMatch(function -> fits.test(from, function.target().type));
-                return new Selection(path, !recorded.isEmpty() || !mayHavePassed);
-            }
-        }
-        return fitting.isEmpty() ? withoutFittingFunction() : new Selection(fitting.get(0), false);
-    }
-
-    /** Returns true if the written type fits a function, and its schema does not show that it has passed that function. */
-    boolean mayPrecedeFunction() {
-        return !from.isScalar()
-                && fittingPaths().stream()
-                        .map(path -> path.get(path.size() - 1))
-                        .anyMatch(last -> !isListed(last)
-                                || isReorderedInput(last)
-                                || (last.input().hasAmbiguousSignature() && !from.hasSameStructure(to)));
-    }
-
-    private List<List<ValueMigration>> fittingPaths() {
-        return filter(paths, path -> fits.test(from, startOf(path)));
-    }
-
-    /** Allows a conversion by name only if the written type is evidently newer than the input of each function. */
-    private Selection withoutFittingFunction() {
-        List<List<ValueMigration>> open = filter(
-                paths, path -> !from.isScalar() && startOf(path).kind.equals(from.kind) && !isListed(path.get(0)));
-        if (open.stream().allMatch(path -> path.size() > 1 || hasFieldAddedAfter(startOf(path)))) {
-            return Selection.NONE;
-        }
-        Comparator<List<ValueMigration>> bySharedFields = Comparator.comparingLong(path -> from.fieldNames().stream()
-                .filter(startOf(path).fieldNames()::contains)
-                .count());
-        return new Selection(
-                open.stream().max(bySharedFields.thenComparingInt(List::size)).orElseThrow(), false);
-    }
-
-    /** Returns true if the reader has another function with the same signature, which the writer may have meant. */
-    private boolean sharesSignature(List<ValueMigration> path) {
-        List<String> signature = startOf(path).signature();
-        return startOf(path).hasAmbiguousSignature()
-                || Collections.frequency(path.get(0).target().type.migratedFrom, signature)
-                        > Collections.frequency(from.migratedFrom, signature);
-    }
-
-    /** Returns true if the written type differs from a function's input in an order that the function does not change. */
-    private boolean hasEarlierOrder(ValueMigration function) {
-        List<String> input = function.input().fieldNames();
-        List<String> output = function.target().type.fieldNames();
-        List<String> kept = filter(input, output::contains);
-        return isReorderedInput(function)
-                && kept.equals(filter(output, input::contains))
-                && !kept.equals(filter(from.fieldNames(), kept::contains));
-    }
-
-    private boolean isReorderedInput(ValueMigration function) {
-        return ValueMigration.keyOf(from).equals(function.key())
-                && !ValueMigration.keyOf(function.target().type).equals(function.key());
-    }
-
-    /** Returns true if the written fields have the types of a function's result, but not those of the path's input. */
-    private boolean resemblesOutput(List<ValueMigration> path) {
-        return !hasFieldTypesOf(startOf(path))
-                && path.stream().anyMatch(function -> hasFieldTypesOf(function.target().type));
-    }
-
-    private boolean hasFieldTypesOf(SchemaTypeNode type) {
-        return from.fields.stream()
-                .allMatch(field -> type.droppedFields.contains(field.name())
-                        || type.fields.stream()
-                                .anyMatch(other -> other.matches(field)
-                                        && ValueMigration.outline(other.type())
-                                                .equals(ValueMigration.outline(field.type()))));
-    }
-
-    private boolean hasFieldAddedAfter(SchemaTypeNode input) {
-        return from.fields.stream().anyMatch(field -> hasPlace(field, to) && !hasPlace(field, input));
-    }
-
-    private boolean hasPlace(SchemaTypeNode.Field field, SchemaTypeNode type) {
-        return type.fields.stream()
-                .anyMatch(other -> (other.name().equals(field.name())
-                                || field.formerNames().contains(other.name()))
-                        && (type.kind.equals(SchemaTypeNode.ENUM) || fits.test(field.type(), other.type())));
-    }
-
-    /** Returns true if a path starts at the same version of the type as another path, or at an earlier one. */
-    private boolean precedes(List<ValueMigration> path, List<ValueMigration> other) {
-        return path.containsAll(other) || (!other.containsAll(path) && fits.test(startOf(path), startOf(other)));
-    }
-
-    /** Returns true if the writer declared a function whose input has the same signature as this function's. */
-    private boolean isListed(ValueMigration migration) {
-        return !migration.input().isScalar()
-                && from.migratedFrom.contains(migration.input().signature());
-    }
-
-    /** If the written type has the listed signature itself, the writer may have meant an earlier function. */
-    private boolean hasPassed(ValueMigration migration) {
-        return isListed(migration)
-                && !from.signature().equals(migration.input().signature())
-                && !mayLieBetween(migration);
-    }
-
-    /** Returns true if two functions have the listed signature, and drops or renames lead the written type back to it. */
-    private boolean mayLieBetween(ValueMigration migration) {
-        return isListed(migration)
-                && sharesSignature(List.of(migration))
-                && !migration.input().fieldNames().containsAll(from.fieldNames())
-                && fits.test(from, migration.input());
-    }
-
-    private SchemaTypeNode startOf(List<ValueMigration> path) {
-        return path.isEmpty() ? to : path.get(0).input();
-    }
-
-    private static <T> List<T> filter(List<T> list, Predicate<T> test) {
-        return list.stream().filter(test).toList();
+        paths.removeIf(path -> path.isEmpty() || path.get(0).input().revision != from.revision);
+        return paths;
     }
 }

@@ -21,11 +21,24 @@ public final class SchemaSerializer {
     private static final int HEADER_BYTES = 1 + Integer.BYTES;
     private static final int MAX_DEPTH = 500;
     private static final String REMOVED = "-";
+    private static final String REVISION = "@";
 
     private record Graph(List<Edge> roots, List<Node> nodes) {}
 
     private record Node(
-            String kind, String name, List<Edge> fields, List<String> droppedFields, List<List<String>> migratedFrom) {}
+            String kind, String name, List<Edge> fields, List<String> droppedFields, List<List<String>> migratedFrom) {
+        /**
+         * Adds a revision as a last field, which no value has, and as a function. A level 9 reader lacks both, and
+         * therefore refuses the values as migrated by a newer version.
+         */
+        Node withRevision(int revision, int ownIndex) {
+            String marker = REVISION + revision;
+            Node copy = new Node(kind, name, new ArrayList<>(fields), droppedFields, new ArrayList<>(migratedFrom));
+            copy.fields.add(new Edge(marker, ownIndex, List.of()));
+            copy.migratedFrom.add(List.of(marker));
+            return copy;
+        }
+    }
 
     private record Edge(String name, int node, List<String> formerNames) {}
 
@@ -33,15 +46,19 @@ public final class SchemaSerializer {
 
     /** Encodes a type, including its declared schema changes, such as renamed or dropped fields. */
     static byte[] encode(SchemaTypeNode type) {
-        return encode(type, true);
+        return encode(type, true, true);
     }
 
-    /** Encodes a type without its declared schema changes. */
+    /** Encodes a type without its declared schema changes and revisions. */
     static byte[] encodeShape(SchemaTypeNode type) {
-        return encode(type, false);
+        return encode(type, false, false);
     }
 
-    private static byte[] encode(SchemaTypeNode root, boolean withDeclarations) {
+    static byte[] encodeShapeAndRevisions(SchemaTypeNode type) {
+        return encode(type, false, true);
+    }
+
+    private static byte[] encode(SchemaTypeNode root, boolean withDeclarations, boolean withRevisions) {
         Map<SchemaTypeNode, Integer> indexes = indexesOf(root);
         Node[] nodes = new Node[indexes.size()];
         indexes.forEach((type, index) -> nodes[index] = new Node(
@@ -55,6 +72,11 @@ public final class SchemaSerializer {
                         .toList(),
                 withDeclarations ? type.droppedFields : List.of(),
                 withDeclarations ? type.migratedFrom : List.of()));
+        indexes.forEach((type, index) -> {
+            if (withRevisions && type.isRevised()) {
+                nodes[index] = nodes[index].withRevision(type.revision, index);
+            }
+        });
         byte[] body = CODEC.encode(new Graph(List.of(new Edge("results", 0, List.of())), List.of(nodes)));
         return ByteBuffer.allocate(HEADER_BYTES + body.length)
                 .put(VERSION)
@@ -112,10 +134,20 @@ public final class SchemaSerializer {
                 types.get(i).fields.addAll(fieldsOf(node.fields, types));
                 types.get(i).droppedFields.addAll(List.copyOf(node.droppedFields));
                 node.migratedFrom.stream().map(List::copyOf).forEach(types.get(i).migratedFrom::add);
+                extractRevision(types.get(i));
             }
             return fieldsOf(graph.roots, types);
         } catch (RuntimeException e) {
             throw new IllegalArgumentException("the schema is corrupt: " + e, e);
+        }
+    }
+
+    private static void extractRevision(SchemaTypeNode type) {
+        int last = type.fields.size() - 1;
+        String marker = last < 0 ? "" : type.fields.get(last).name();
+        if (marker.startsWith(REVISION) && type.migratedFrom.remove(List.of(marker))) {
+            type.fields.remove(last);
+            type.revision = Integer.parseInt(marker.substring(REVISION.length()));
         }
     }
 

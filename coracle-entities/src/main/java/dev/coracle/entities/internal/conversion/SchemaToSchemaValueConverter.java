@@ -1,5 +1,6 @@
 package dev.coracle.entities.internal.conversion;
 
+import dev.coracle.entities.internal.conversion.MigrationSelector.Selection;
 import dev.coracle.entities.internal.conversion.SchemaTypeNode.Field;
 import java.math.BigDecimal;
 import java.util.ArrayList;
@@ -69,6 +70,9 @@ public final class SchemaToSchemaValueConverter {
 
     /** One message per type that is converted by name, but also fits a function's input. */
     public final Set<String> possiblyOlder = new LinkedHashSet<>();
+
+    /** One message per type that may precede functions which have led back to its fields, and which are not applied. */
+    public final Set<String> skippedCycles = new LinkedHashSet<>();
 
     /** The functions that this conversion applies, in the form of {@link ConversionFacts#functions}. */
     public final Map<String, String> functions = new TreeMap<>();
@@ -230,27 +234,46 @@ public final class SchemaToSchemaValueConverter {
 
     private Step newStep(SchemaTypeNode from, SchemaTypeNode to, @Nullable SchemaTypeNode owner, String place) {
         convertedTypes.add(from.name);
-        MigrationSelector selector = selector(from, to);
-        MigrationSelector.Selection selection = selector.select(migration -> isRecordedFor(from, migration));
+        MigrationSelector selector = new MigrationSelector(from, to, migrations);
+        if (selector.needsInference()) {
+            return inferredStep(from, to, owner, place);
+        }
+        Selection selection = selector.select(
+                function -> fits(from, function.input(), Mode.DECLARED_ONLY) || isRecordedFor(from, function));
         if (!selection.isDetermined()) {
-            SchemaTypeNode input = selection.path().get(0).input();
-            List<String> advice = new ArrayList<>();
-            passesTrial(from, input, Mode.DECLARED_ONLY, trial -> advice.addAll(trial.problems));
-            return incompatible(
-                    "It is not determined whether " + from.describe() + " needs the function from " + input.name + ". "
-                            + (advice.isEmpty()
-                                    ? DeclarationAdvice.directFunction(from, to)
-                                    : String.join(". ", advice)),
-                    "You can also run `coracle entities migrate` with the previous version first");
+            return undetermined(from, to, selection);
+        }
+        return selection.path().isEmpty() ? byName(from, to, owner, place) : migrate(from, to, selection.path());
+    }
+
+    private Step undetermined(SchemaTypeNode from, SchemaTypeNode to, Selection selection) {
+        SchemaTypeNode input = selection.path().get(0).input();
+        List<String> advice = new ArrayList<>();
+        passesTrial(from, input, Mode.DECLARED_ONLY, trial -> advice.addAll(trial.problems));
+        return incompatible(
+                "It is not determined whether " + from.describe() + " needs the function from " + input.name + ". "
+                        + (advice.isEmpty() ? DeclarationAdvice.directFunction(from, to) : String.join(". ", advice)),
+                "You can also run `coracle entities migrate` with the previous version first");
+    }
+
+    private Step inferredStep(SchemaTypeNode from, SchemaTypeNode to, @Nullable SchemaTypeNode owner, String place) {
+        MigrationInference inference = inference(from, to);
+        Selection selection = inference.select(migration -> isRecordedFor(from, migration));
+        if (!selection.isDetermined()) {
+            return undetermined(from, to, selection);
+        }
+        if (inference.skipsCycle(selection.path())) {
+            skippedCycles.add(DeclarationAdvice.cycle(from));
         }
         if (!selection.path().isEmpty()) {
+            noteIfAmbiguous(from, to, selection.path().get(0).input());
             return migrate(from, to, selection.path());
         }
-        if (selector.mayPrecedeFunction()) {
+        if (inference.mayPrecedeFunction()) {
             possiblyOlder.add(DeclarationAdvice.beforeOrAfterFunction(from, to));
         }
         isComplete &= !to.hasFunctionUnknownTo(from);
-        if (isOutdated(from, to)) {
+        if (!to.isRevised() && isOutdated(from, to)) {
             passesTrial(from, to, mode, trial -> problems.addAll(trial.problems));
             return migratedByNewerVersion(place);
         }
@@ -258,8 +281,8 @@ public final class SchemaToSchemaValueConverter {
         return byName(from, to, owner, place);
     }
 
-    private MigrationSelector selector(SchemaTypeNode from, SchemaTypeNode to) {
-        return new MigrationSelector(
+    private MigrationInference inference(SchemaTypeNode from, SchemaTypeNode to) {
+        return new MigrationInference(
                 from, to, migrations, (written, input) -> fits(written, input, Mode.DECLARED_ONLY));
     }
 
@@ -288,7 +311,10 @@ public final class SchemaToSchemaValueConverter {
                 && (!from.fieldNames().equals(to.fieldNames())
                         || !ValueMigration.keyOf(from).equals(ValueMigration.keyOf(to))
                         || (to.hasAmbiguousSignature() && !fits(from, to, Mode.DECLARED_ONLY)));
-        if (from.kind.equals(to.kind) && (mayBeInput || mayBeNextOutput) && !from.hasSameStructure(to)) {
+        if (!to.isRevised()
+                && from.kind.equals(to.kind)
+                && (mayBeInput || mayBeNextOutput)
+                && !from.hasSameStructure(to)) {
             possiblyNewer.add(from.describe()
                     + " may have been migrated by a newer version. Finish the upgrade, or restore the migrate declaration for "
                     + to.name);
@@ -333,6 +359,10 @@ public final class SchemaToSchemaValueConverter {
         }
         if (!from.kind.equals(to.kind)) {
             return incompatible(change, DeclarationAdvice.migrate(from, to, owner));
+        }
+        if (from.revision != to.revision) {
+            return incompatible(
+                    DeclarationAdvice.otherRevision(from, to), "A revision changes only together with a new function");
         }
         return skippingNull(
                 from.isChoice()
@@ -547,21 +577,26 @@ public final class SchemaToSchemaValueConverter {
         return value -> fail(to.name + " has no " + name + " in this version");
     }
 
-    private Step migrate(SchemaTypeNode from, SchemaTypeNode to, List<ValueMigration> path) {
-        SchemaTypeNode input = path.get(0).input();
-        if (from.isDescribedBy(input, to)) {
-            exactInputs.add(from.name);
-        } else if (!from.isScalar() && fits(from, to, Mode.DECLARED_ONLY) && fits(to, from, Mode.DECLARED_ONLY)) {
+    private void noteIfAmbiguous(SchemaTypeNode from, SchemaTypeNode to, SchemaTypeNode input) {
+        boolean isExact = from.isDescribedBy(input, to);
+        if (!isExact && !from.isScalar() && fits(from, to, Mode.DECLARED_ONLY) && fits(to, from, Mode.DECLARED_ONLY)) {
             possiblyNewer.add(DeclarationAdvice.beforeOrAfterFunction(from, to));
-        } else if (from.hasFunctionUnknownTo(input)) {
+        } else if (!isExact && from.hasFunctionUnknownTo(input)) {
             noteIfPossiblyNewer(from, to);
         }
         if (from.migratedFrom.contains(to.signature())) {
             // A newer version may have converted the reader's type back to the layout of this function's input.
             noteIfPossiblyNewer(from, to);
         }
-        if (input.hasFunctionUnknownTo(from) && selector(from, input).mayPrecedeFunction()) {
+        if (input.hasFunctionUnknownTo(from) && inference(from, input).mayPrecedeFunction()) {
             possiblyOlder.add(DeclarationAdvice.beforeOrAfterFunction(from, to));
+        }
+    }
+
+    private Step migrate(SchemaTypeNode from, SchemaTypeNode to, List<ValueMigration> path) {
+        SchemaTypeNode input = path.get(0).input();
+        if (from.isDescribedBy(input, to)) {
+            exactInputs.add(from.name);
         }
         paths.put(List.of(from, to), path);
         functions.putIfAbsent(from.name, path.get(0).key());

@@ -50,6 +50,9 @@ public final class SchemaTypeNode {
 
     public final List<Field> fields = new ArrayList<>();
 
+    /** The class's {@code SchemaRevision}. */
+    int revision = 1;
+
     /** The names of former fields whose data the application drops. */
     final List<String> droppedFields = new ArrayList<>();
 
@@ -115,11 +118,25 @@ public final class SchemaTypeNode {
                 ? toString()
                 : presentFields().stream()
                         .map(field -> isChoice() ? field.name : field.type + " " + field.name)
-                        .collect(Collectors.joining(", ", name + "(", ")"));
+                        .collect(Collectors.joining(
+                                ", ", (isRevised() ? "@SchemaRevision(" + revision + ") " : "") + name + "(", ")"));
     }
 
     public boolean drops(String fieldName) {
         return droppedFields.contains(fieldName);
+    }
+
+    public int revision() {
+        return revision;
+    }
+
+    /** Returns true if this type's revision is higher than the first. */
+    public boolean isRevised() {
+        return revision > 1;
+    }
+
+    boolean canBeRevised() {
+        return kind.equals(RECORD) || kind.equals(ENUM);
     }
 
     public boolean hasFunctions() {
@@ -230,7 +247,7 @@ public final class SchemaTypeNode {
         };
     }
 
-    /** Returns true if both types have the same fields throughout. Class names and removed fields are ignored. */
+    /** Returns true if both types have the same fields and revisions throughout. Class names and removed fields are ignored. */
     public boolean hasSameStructure(SchemaTypeNode other) {
         return hasSameStructure(other, Set.of(), new HashSet<>());
     }
@@ -256,8 +273,10 @@ public final class SchemaTypeNode {
         }
         List<Field> own = presentFields();
         List<Field> others = other.presentFields();
-        boolean isSame =
-                kind.equals(other.kind) && own.size() == others.size() && (!isScalar() || name.equals(other.name));
+        boolean isSame = kind.equals(other.kind)
+                && revision == other.revision
+                && own.size() == others.size()
+                && (!isScalar() || name.equals(other.name));
         for (int i = 0; isSame && i < own.size(); i++) {
             isSame = own.get(i).name.equals(others.get(i).name)
                     && own.get(i).type.hasSameStructure(others.get(i).type, skipped, assumed);
@@ -287,6 +306,7 @@ public final class SchemaTypeNode {
         if (known != null) {
             return known;
         }
+        union.revision = other.revision;
         union.migratedFrom.addAll(other.migratedFrom);
         List<Field> left = new ArrayList<>(fields);
         for (Field field : other.fields) {

@@ -22,12 +22,15 @@ public record ValueMigration(
         Codec<@Nullable Object> targetCodec,
         Function<Object, ?> function) {
 
-    /** Identifies this function across versions by its input's fields. Class names and nested records may change. */
+    /** Identifies this function across versions by its input's revision or fields. Class names and nested records may change. */
     String key() {
         return keyOf(input);
     }
 
     static String keyOf(SchemaTypeNode input) {
+        if (input.isRevised()) {
+            return "@" + input.revision;
+        }
         String fields = input.fields.stream()
                 .map(field -> field.name() + ":" + outline(field.type()))
                 .sorted()

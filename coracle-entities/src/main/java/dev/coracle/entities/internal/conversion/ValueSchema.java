@@ -75,6 +75,11 @@ public final class ValueSchema {
         return withId(inline.schemaId(), inline::schema);
     }
 
+    /** Returns a schema with only the fields and revisions of this one. */
+    public ValueSchema withoutDeclarations() {
+        return decode(SchemaSerializer.encodeShapeAndRevisions(type));
+    }
+
     /** Returns the encoded {@code value}, tagged with a full copy of this schema. */
     public byte[] inline(byte[] value) {
         return SchemaTaggedValue.inline(id, bytes, value);

@@ -3,7 +3,6 @@ package dev.coracle.entities.internal.json;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.StreamWriteFeature;
-import dev.coracle.Codec;
 import dev.coracle.entities.internal.conversion.DeclaredSchemaChanges;
 import dev.coracle.entities.internal.conversion.SchemaTypeNode;
 import dev.coracle.entities.internal.conversion.ValueSchema;
@@ -39,8 +38,7 @@ import org.jspecify.annotations.Nullable;
  * unknown is written in Base64, in a field whose name ends in {@code Bytes}.
  */
 public final class ExportLineJsonMapper {
-    private static final ValueSchema LINES =
-            ValueSchema.of(DeclaredSchemaChanges.NONE.typeOf(Codec.ofType(ExportLine.class)));
+    private static final ValueSchema LINES = ValueSchema.of(DeclaredSchemaChanges.NONE.typeOf(ExportLine.class));
     private static final JsonFactory JSON = JsonFactory.builder()
             .disable(StreamWriteFeature.AUTO_CLOSE_TARGET)
             .build()

@@ -18,12 +18,14 @@ public final class EntityValueCodec<T extends @Nullable Object> {
     public static final EntityValueCodec<ParkedWork> PARKED = new EntityValueCodec<>("parked work", ParkedWork.class);
 
     private final String role;
+    private final Type javaType;
     private final Codec.Shaped<@Nullable Object> codec;
     private final byte[] shape;
     private final int checksum;
 
     EntityValueCodec(String role, Type type) {
         this.role = role;
+        javaType = type;
         try {
             codec = Codec.ofType(type);
         } catch (IllegalArgumentException e) {
@@ -36,6 +38,10 @@ public final class EntityValueCodec<T extends @Nullable Object> {
     /** Returns the name that identifies this codec in error messages. */
     public String role() {
         return role;
+    }
+
+    Type javaType() {
+        return javaType;
     }
 
     public Codec.Shaped<?> codec() {

@@ -213,7 +213,7 @@ public final class RecordedSchemas {
         return !isEmpty()
                 && !history.versions().contains(own.id)
                 && schema.type.reachableTypes().stream()
-                        .filter(SchemaTypeNode::hasFunctions)
+                        .filter(type -> type.hasFunctions() || type.isRevised())
                         .anyMatch(type -> !isStored(type)
                                 || history.entries().stream()
                                         .map(entry -> historyOf(entry.role()))
@@ -294,7 +294,7 @@ public final class RecordedSchemas {
             // If possible, update the schema that is assumed for values without a schema ID. Clients on older releases
             // send such values even after the cluster has been upgraded.
             if (before == null ? !hasUntaggedFormerName(role.name()) : !isTagged || canExtend(role.name(), before)) {
-                ValueSchema plain = ValueSchema.decode(role.schema().shape);
+                ValueSchema plain = role.schema().withoutDeclarations();
                 ValueSchema after = before == null ? plain : ValueSchema.of(before.type.extendedBy(plain.type));
                 boolean wasLive = entries.stream()
                         .anyMatch(entry -> entry.isUntagged() && entry.role().equals(role.name()) && entry.isLive());

@@ -125,7 +125,9 @@ final class RoleHistory {
                 new ConversionFacts(
                         functions, notes.addedFields, ownId == 0 ? Set.of() : own.typesReplacedBy(notes.generation)),
                 codec.functionsFor(entry, schemas.apply(entry)).stream()
-                        .filter(function -> !hasPassedFunctions || function.isForRemovedSubtype())
+                        .filter(function -> !hasPassedFunctions
+                                || function.isForRemovedSubtype()
+                                || function.target().type.isRevised())
                         .toList());
     }
 
@@ -213,6 +215,9 @@ final class RoleHistory {
     private ConversionConsistencyCheck compareWith(Entry last, Entry entry, SchemaNotes notes) {
         Set<String> outdated = new SchemaNotes(last.notes()).typesReplacedBy(notes.generation);
         return new ConversionConsistencyCheck(conversionOf(last), conversionOf(entry), (stored, later) -> {
+            if (stored.isRevised() || later.isRevised()) {
+                return stored.revision() != later.revision();
+            }
             boolean isConverted = entry.declarations().contains(stored.name);
             if (later.isScalar() || stored.isScalar()) {
                 return !stored.name.equals(later.name)

@@ -22,7 +22,7 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
                 .filter(function -> !recorded.isEmpty() && function.returnsToInputOf(recorded.own.sharedMigrations))
                 .map(
                         function -> function.target().type.describe()
-                                + " has the same fields as the input of an earlier function, so their values cannot be told apart. Rename the field whose meaning changes");
+                                + " has the same fields as the input of an earlier function, so their values cannot be told apart. Give it a higher @SchemaRevision");
         return Stream.concat(cycles, recorded.history.entries().stream().flatMap(entry -> problemsOf(entry).stream()))
                 .distinct()
                 .toList();
@@ -93,6 +93,10 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
             problems.add("The class of the " + entry.role() + " has changed. Add a table with another name");
         } else {
             problems.addAll(conversion.problems);
+            if (Objects.requireNonNull(recorded.historyOf(entry.role())).isPrevious(entry)) {
+                // The other schemas are compared with the previous one.
+                problems.addAll(conversion.skippedCycles);
+            }
             if (table != null && sharesFunction(entry, conversion)) {
                 SchemaTypeNode current = Objects.requireNonNull(recorded.codecOf(entry.role())).schema.type;
                 problems.add("The " + entry.role() + " would pass the same function as another table. "

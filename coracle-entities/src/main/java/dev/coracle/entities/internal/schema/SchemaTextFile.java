@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
  * <p>Each line has the form {@code name: kind Class}. A top-level line describes a stored value, such as the entity's
  * state. An indented line describes a field of the enclosing line's type. The class is omitted if it equals the kind.
  * An enum constant has only a name. A recursive type is written as {@code name: ^2}, which refers to the type two
- * levels up. {@link SchemaFileHistory} appends the earlier schemas and the declarations.
+ * levels up. {@link SchemaFileHistory} appends the earlier schemas, the declarations and the revisions.
  */
 public final class SchemaTextFile {
     private static final String HEADER =
@@ -92,6 +92,7 @@ public final class SchemaTextFile {
         text.append(": ")
                 .append(type.kind)
                 .append(type.name.isEmpty() || type.name.equals(type.kind) ? "" : " " + type.name)
+                .append(type.isRevised() ? "@" + type.revision() : "")
                 .append('\n');
         parents.add(type);
         type.fields.forEach(field -> print(field.name(), field.type(), parents, text));

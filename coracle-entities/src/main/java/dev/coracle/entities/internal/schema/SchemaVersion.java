@@ -92,9 +92,9 @@ public final class SchemaVersion {
         sharedMigrations = new ArrayList<>(migrations);
         type.listedTables()
                 .forEach(table ->
-                        reserveFunctions(declarations.typeOf(table.values().codec())));
+                        reserveFunctions(declarations.typeOf(table.values().javaType())));
         Function<EntityValueCodec<?>, VersionedCodec> versioned = plain -> new VersionedCodec(
-                plain, ValueSchema.of(declarations.typeOf(plain.codec())), sharedMigrations, migrations);
+                plain, ValueSchema.of(declarations.typeOf(plain.javaType())), sharedMigrations, migrations);
         typeName = type.name();
         registry = type.requests();
         formerTables = declarations.formerTables();
@@ -124,7 +124,7 @@ public final class SchemaVersion {
             VersionedCodec keys = new VersionedCodec(
                     table.keys(),
                     ValueSchema.of(
-                            DeclaredSchemaChanges.NONE.typeOf(table.keys().codec())),
+                            DeclaredSchemaChanges.NONE.typeOf(table.keys().javaType())),
                     List.of(),
                     List.of());
             VersionedCodec rows = versioned.apply(table.values());
@@ -186,7 +186,7 @@ public final class SchemaVersion {
         return events.computeIfAbsent(eventClass, key -> {
             EntityValueCodec<?> plain = new EntityValueCodec<>("event", eventClass);
             return new VersionedCodec(
-                    plain, ValueSchema.of(declarations.typeOf(plain.codec())), sharedMigrations, sharedMigrations);
+                    plain, ValueSchema.of(declarations.typeOf(plain.javaType())), sharedMigrations, sharedMigrations);
         });
     }
 

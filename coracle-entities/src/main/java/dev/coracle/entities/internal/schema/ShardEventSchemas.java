@@ -70,7 +70,7 @@ public final class ShardEventSchemas {
             SchemaToSchemaValueConverter declared = codec.conversionFrom(before, Mode.STRICT);
             // Dropping a record's last field moves no other field.
             SchemaToSchemaValueConverter plain = new SchemaToSchemaValueConverter(
-                    before.type, ValueSchema.decode(codec.schema.shape).type, Mode.DECLARED_ONLY, List.of());
+                    before.type, codec.schema.withoutDeclarations().type, Mode.DECLARED_ONLY, List.of());
             if (!declared.isPositional() && !(plain.isPositional() && declared.functions.isEmpty())) {
                 return null;
             }

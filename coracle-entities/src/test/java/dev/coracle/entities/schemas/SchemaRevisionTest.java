@@ -1,0 +1,168 @@
+package dev.coracle.entities.schemas;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.coracle.entities.EntityType;
+import dev.coracle.entities.SchemaRevision;
+import dev.coracle.entities.TestEntities;
+import dev.coracle.entities.internal.conversion.DeclaredSchemaChanges;
+import dev.coracle.entities.internal.conversion.SchemaTypeNode;
+import dev.coracle.entities.internal.conversion.ValueSchema;
+import dev.coracle.entities.schemas.AccountVersions.Cents;
+import dev.coracle.entities.schemas.AccountVersions.Euros;
+import dev.coracle.entities.schemas.AccountVersions.Fetch;
+import dev.coracle.entities.schemas.AccountVersions.Small;
+import dev.coracle.entities.schemas.AccountVersions.Store;
+import dev.coracle.entities.schemas.AccountVersions.Wide;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Converts between records that differ only in their revisions. {@link Wide} is the first revision. */
+class SchemaRevisionTest {
+    interface Second {
+        @SchemaRevision(2)
+        record Account(long amount) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        record Get() implements Request, Fetch<Account> {}
+
+        EntityType<Account> BARE = EntityType.of("accounts", Account.class, Request.class);
+        EntityType<Account> TYPE = BARE.migrate(Wide.Account.class, old -> new Account(old.amount() * 100));
+    }
+
+    private final RedeployableShard shard = new RedeployableShard();
+
+    private void storeFirstRevision() {
+        shard.deploy(Wide.BARE.index("amount"))
+                .of("a")
+                .call(new Wide.Put(new Wide.Account(5)))
+                .join();
+    }
+
+    @Test
+    void aBackupIsRefusedUntilItsFunctionIsRestored() {
+        storeFirstRevision();
+        shard.directory = new RedeployableShard.Directory();
+        assertThat(shard.tryDeploy(Second.BARE)).contains("from revision 1 to 2", ".migrate(OldAccount.class");
+        assertThat(shard.deploy(Second.TYPE).of("a").find().join()).contains(new Second.Account(500));
+    }
+
+    @Test
+    void anImportIsRefusedUntilItsFunctionIsRestored() throws IOException {
+        storeFirstRevision();
+        byte[] file = shard.exportFile();
+        RedeployableShard target = new RedeployableShard();
+        target.deploy(Second.BARE);
+        assertThatThrownBy(() -> target.importFile(file)).hasMessageContaining(".migrate(OldAccount.class");
+        target.deploy(Second.TYPE);
+        target.importFile(file);
+        assertThat(target.caller(Second.TYPE).of("a").find().join()).contains(new Second.Account(500));
+    }
+
+    @Test
+    void aSearchFindsTheConvertedValue() {
+        shard.level = 10;
+        storeFirstRevision();
+        var accounts = shard.deploy(Second.TYPE.index("amount"));
+        assertThat(accounts.where("amount", 500L).list("", 9).join().values()).containsExactly(new Second.Account(500));
+    }
+
+    @Test
+    void anEarlierRevisionRefusesALaterOneWithoutAnyHistory() {
+        shard.deploy(Second.BARE)
+                .of("a")
+                .call(new Second.Put(new Second.Account(500)))
+                .join();
+        assertThatThrownBy(() ->
+                        shard.caller(Wide.BARE).of("a").query(new Wide.Get()).join())
+                .hasMessageContaining("to revision 2");
+        assertThat(shard.tryDeploy(Wide.BARE)).contains("restore its @SchemaRevision");
+    }
+
+    @Test
+    void annotatingTheResultOfADeployedFunctionDoesNotRepeatIt() {
+        shard.deploy(Wide.TYPE)
+                .of("a")
+                .call(new Wide.Put(new Wide.Account(500)))
+                .join();
+        var annotated = Second.BARE.migrate(Small.Account.class, old -> new Second.Account(old.amount() * 100L));
+        assertThat(shard.tryDeploy(annotated)).contains("from revision 1 to 2");
+        var repaired = annotated.migrate(Wide.Account.class, old -> new Second.Account(old.amount()));
+        assertThat(shard.deploy(repaired).of("a").find().join()).contains(new Second.Account(500));
+    }
+
+    @Test
+    void withoutRevisionsABackupFromBeforeACycleNeedsEachDeployment() {
+        record Former(long euros) {}
+        var back = Euros.BARE
+                .migrate(Former.class, Cents.Account.class, old -> new Cents.Account(old.euros * 100))
+                .migrate(Cents.Account.class, old -> new Euros.Account(old.cents() / 50));
+        shard.deploy(Euros.BARE)
+                .of("a")
+                .call(new Euros.Put(new Euros.Account(5)))
+                .join();
+        assertThat(shard.tryDeploy(back)).contains("each later version in turn");
+        shard.deploy(Cents.TYPE);
+        assertThat(shard.deploy(back).of("a").find().join()).contains(new Euros.Account(10));
+    }
+
+    @Test
+    void valuesWithoutTagsKeepTheirRevision() {
+        shard.level = 8;
+        shard.deploy(Second.BARE)
+                .of("a")
+                .call(new Second.Put(new Second.Account(500)))
+                .join();
+        shard.level = 9;
+        assertThat(shard.deploy(Second.TYPE).of("a").find().join()).contains(new Second.Account(500));
+    }
+
+    @Test
+    void checkSchemaRequiresAFunctionForANewRevision(@TempDir Path folder) {
+        Path file = folder.resolve("accounts.schema");
+        TestEntities.checkSchema(Wide.BARE, file);
+        assertThatThrownBy(() -> TestEntities.checkSchema(Second.BARE, file)).hasMessageContaining("revision 1 to 2");
+        TestEntities.checkSchema(Second.TYPE, file);
+        assertThat(file).content().contains("state: record Account@2");
+    }
+
+    @Test
+    void revisionsAreFoundInGenericTypesAndArrays() {
+        record Box<T>(T content) {}
+        @SchemaRevision(3)
+        record Revised<T>(T content) {}
+        record Outer(Map<String, List<Box<Second.Account[]>>> boxes, Revised<String> revised) {}
+        assertThat(DeclaredSchemaChanges.NONE.typeOf(Outer.class).reachableTypes())
+                .extracting(SchemaTypeNode::revision)
+                .contains(2, 3);
+    }
+
+    @Test
+    void invalidRevisionsAreRefused() {
+        @SchemaRevision(0)
+        record Zero(long amount) {}
+        record Both(Wide.Account first, Second.Account second) {}
+        assertThatThrownBy(() -> Wide.BARE.migrate(Zero.class, old -> null)).hasMessageContaining("positive");
+        assertThatThrownBy(() -> Wide.BARE.migrate(Both.class, old -> null)).hasMessageContaining("rename one class");
+        assertThatThrownBy(() -> Wide.BARE.migrate(Second.Account.class, old -> null))
+                .hasMessageContaining("@SchemaRevision(3)");
+    }
+
+    /** Released bytes must stay readable. */
+    @Test
+    void theFormatIsThatOfTheFixture() {
+        assertThat(HexFormat.of()
+                        .formatHex(ValueSchema.of(DeclaredSchemaChanges.NONE.typeOf(Second.Account.class)).bytes))
+                .isEqualTo("019cb785ac03020208726573756c74730306077265636f7264084163636f756e74"
+                        + "030307616d6f756e74020203403201020203403203056c6f6e67056c6f6e67");
+    }
+}
