@@ -121,8 +121,10 @@ final class HistoryRun {
         boolean passesBuild = passesBuild(next);
         String refusal = tryDeploy(shard, next);
         require(refusal.isEmpty() || !passesBuild || !usesSchemaFile, "checkSchema has missed: " + refusal);
+        boolean isAmbiguous = model.repeatsLayout(oldestDeclared)
+                || (model.dropsAfterEqualSignatures() && refusal.contains("is not determined"));
         require(
-                !isDeclared || model.repeatsLayout(oldestDeclared) || (refusal.isEmpty() && passesBuild),
+                !isDeclared || isAmbiguous || (refusal.isEmpty() && passesBuild),
                 "a declared change is refused: " + refusal);
         if (!refusal.isEmpty() || (isDeclared && !passesBuild)) {
             return false;

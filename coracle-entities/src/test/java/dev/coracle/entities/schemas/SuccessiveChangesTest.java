@@ -353,6 +353,15 @@ class SuccessiveChangesTest {
     }
 
     @Test
+    void anOlderLeaderRefusesACommandThatHasDroppedItsFunctionsField() {
+        deploy(Limited.TYPE);
+        var newer = Wide.BARE.droppedField(Wide.Account.class, "limit");
+        assertThatThrownBy(() ->
+                        caller(newer).call(new Wide.Put(new Wide.Account(5))).join())
+                .hasMessageContaining("before or after its function");
+    }
+
+    @Test
     void functionsThatKeepTheNamesCannotLeadBackToTheirInput() {
         record Former(int amount) {}
         deploy(Wide.TYPE);

@@ -584,6 +584,11 @@ public final class SchemaToSchemaValueConverter {
         } else if (!isExact && from.hasFunctionUnknownTo(input)) {
             noteIfPossiblyNewer(from, to);
         }
+        if (!to.isRevised()
+                && to.fieldNames().stream().anyMatch(name -> input.field(name) == null && from.hadField(name))) {
+            // A newer version may have dropped or renamed the field that the function has added.
+            possiblyNewer.add(DeclarationAdvice.beforeOrAfterFunction(from, to));
+        }
         if (from.migratedFrom.contains(to.signature())) {
             // A newer version may have converted the reader's type back to the layout of this function's input.
             noteIfPossiblyNewer(from, to);

@@ -126,6 +126,10 @@ public final class SchemaTypeNode {
         return droppedFields.contains(fieldName);
     }
 
+    boolean hadField(String fieldName) {
+        return drops(fieldName) || fields.stream().anyMatch(field -> field.formerNames.contains(fieldName));
+    }
+
     public int revision() {
         return revision;
     }
