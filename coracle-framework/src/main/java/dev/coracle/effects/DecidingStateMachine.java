@@ -345,14 +345,6 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
     long receivedBytes();
 
     /**
-     * Returns whether this replica's state is usable for a {@link Mode#STALE_QUERY}. May be called from any thread. For
-     * Coracle's own modules; applications do not need this method.
-     */
-    default boolean servesStaleQueries() {
-        return false;
-    }
-
-    /**
      * Returns the counts of pending work to include in the group's {@link EffectsStatus}. May be called from any
      * thread. For Coracle's own modules; applications do not need this method.
      */
@@ -379,21 +371,4 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
      * @param term the term in which this member leads, or 0 if it does not lead
      */
     default void onLeadership(long term) {}
-
-    /**
-     * Prepares a planned leadership transfer: no background task may start for the given time. The leader calls this
-     * method repeatedly until it returns true. Called from any thread, and must not block. For Coracle's own modules;
-     * applications do not need this method.
-     *
-     * @return true if the outcomes of all started tasks are committed, or if the transfer should not wait any longer
-     */
-    default boolean finishTasks(long holdNanos) {
-        return true;
-    }
-
-    /**
-     * Lets background tasks start again after a planned leadership transfer has failed. Called from any thread. For
-     * Coracle's own modules; applications do not need this method.
-     */
-    default void resumeTasks() {}
 }

@@ -138,8 +138,8 @@ public final class QueryRunner<C, R extends @Nullable Object> {
         return started != null
                 && node.hasReplayed()
                 && started.view().configuration().voters().contains(node.id())
-                && machine instanceof DecidingStateMachine<?, ?> deciding
-                && deciding.servesStaleQueries();
+                && machine instanceof EntityShardHooks shard
+                && shard.servesStaleQueries();
     }
 
     /** Runs a query on this replica's applied state, whether or not the replica is the leader. */

@@ -16,6 +16,7 @@ import dev.coracle.entities.internal.format.ShardCountersAndCursors;
 import dev.coracle.entities.internal.format.ShardFence;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
+import dev.coracle.internal.command.EntityShardHooks;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -27,7 +28,8 @@ import java.util.stream.Stream;
 public interface ShardStateMachine
         extends DecidingStateMachine<ShardRequest, ShardResponse>,
                 QueryableStateMachine<ShardRequest, ShardResponse>,
-                SchemaRecordingStateMachine {
+                SchemaRecordingStateMachine,
+                EntityShardHooks {
     ShardState state();
 
     @Override

@@ -5,6 +5,7 @@ import dev.coracle.Member;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.command.EntityShardHooks;
 import dev.coracle.internal.command.StateMachineCallTask;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.request.PausableLeaderBackgroundWork;
@@ -57,7 +58,7 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
      */
     public record Conditions(
             EffectEnablementPolicy beginPolicy,
-            GroupDeletionFence closure,
+            GroupDeletionFence deletionFence,
             EffectMemoryLimits limits,
             EffectStatusReporter report,
             Supplier<CompatibilityVersion> requiredVersion,
@@ -158,7 +159,7 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
     public boolean finishTasks() {
         // The hold must outlast both the backoff of a retried request and the transfer itself.
         long holdNanos = 2 * timing.electionNanos() + TimeUnit.SECONDS.toNanos(1);
-        boolean finished = machine.finishTasks(holdNanos);
+        boolean finished = !(machine instanceof EntityShardHooks shard) || shard.finishTasks(holdNanos);
         if (!finished) {
             awaitsTasksUntilNanos = timing.nanoTime() + holdNanos;
         }
@@ -167,7 +168,9 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
 
     @Override
     public void resumeTasks() {
-        machine.resumeTasks();
+        if (machine instanceof EntityShardHooks shard) {
+            shard.resumeTasks();
+        }
     }
 
     @Override
@@ -324,7 +327,7 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
         }
         if (turn.closed) {
             calls.failWaiting(GroupDeletionFence.REFUSAL);
-            if (conditions.closure.isComplete()) {
+            if (conditions.deletionFence.isComplete()) {
                 return false;
             }
         }
@@ -371,7 +374,7 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
         private final long beginNanos = timing.nanoTime();
         private final List<Runnable> handovers = List.copyOf(holds);
         private final Instant now = Instant.ofEpochMilli(proposals.nowMillis());
-        private final boolean closed = conditions.closure.refusesCommands();
+        private final boolean closed = conditions.deletionFence.refusesCommands();
         private final long roomBytes = conditions.limits.backlog.roomBytes();
         private final boolean receivedTooMuch = conditions.limits.received.isFull();
 

@@ -1,0 +1,18 @@
+package dev.coracle.internal.command;
+
+/** Lets the state machine of an entity shard control stale queries and handovers. Called from any thread. */
+public interface EntityShardHooks {
+    /** Returns whether this replica's state is usable for a stale query. */
+    boolean servesStaleQueries();
+
+    /**
+     * Prepares a planned leadership transfer: no task may start for the given time. The leader calls this method
+     * repeatedly until it returns true. Must not block.
+     *
+     * @return true if the outcomes of all started tasks are committed, or if the transfer should not wait any longer
+     */
+    boolean finishTasks(long holdNanos);
+
+    /** Lets tasks start again after a planned leadership transfer has failed. */
+    void resumeTasks();
+}
