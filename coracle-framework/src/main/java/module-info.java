@@ -15,4 +15,6 @@ module dev.coracle {
     exports dev.coracle.effects;
     exports dev.coracle.internal.command to
             dev.coracle.entities;
+    exports dev.coracle.internal.records to
+            dev.coracle.entities;
 }

@@ -1,10 +1,6 @@
 package dev.coracle.effects;
 
-import dev.coracle.Codec;
-import dev.coracle.internal.records.WrappedRecordCodecs;
 import java.util.List;
-import java.util.Optional;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -103,18 +99,5 @@ public interface SchemaRecordingStateMachine {
      */
     default byte[] convertEvent(Topic<?> topic, byte[] event) {
         return event;
-    }
-
-    /**
-     * Returns the class of a {@link Codec#records} codec, which may be wrapped in {@link Codec#nullable} or
-     * {@link Codec#list}. The result is empty for any other codec.
-     */
-    static Optional<Class<?>> recordClassOf(Codec<?> codec) {
-        return WrappedRecordCodecs.recordClassOf(codec);
-    }
-
-    /** Converts each encoded record in a value of a codec that has a {@linkplain #recordClassOf record class}. */
-    static byte[] mapRecords(Codec<?> codec, byte[] value, UnaryOperator<byte[]> conversion) {
-        return WrappedRecordCodecs.mapRecords(codec, value, conversion);
     }
 }

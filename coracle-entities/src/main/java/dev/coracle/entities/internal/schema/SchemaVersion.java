@@ -2,7 +2,6 @@ package dev.coracle.entities.internal.schema;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.coracle.effects.SchemaRecordingStateMachine;
 import dev.coracle.effects.Topic;
 import dev.coracle.entities.Command;
 import dev.coracle.entities.internal.conversion.DeclaredSchemaChanges;
@@ -11,6 +10,7 @@ import dev.coracle.entities.internal.conversion.ValueMigration;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.SchemaHistory;
 import dev.coracle.entities.internal.format.ShardResponse;
+import dev.coracle.internal.records.WrappedRecordCodecs;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -178,8 +178,7 @@ public final class SchemaVersion {
     /** Returns a codec that applies the entity type's declarations to a topic's events, or null if they are no records. */
     @Nullable
     VersionedCodec eventsOf(Topic<?> topic) {
-        Class<?> eventClass =
-                SchemaRecordingStateMachine.recordClassOf(topic.codec()).orElse(null);
+        Class<?> eventClass = WrappedRecordCodecs.recordClassOf(topic.codec()).orElse(null);
         if (eventClass == null) {
             return null;
         }

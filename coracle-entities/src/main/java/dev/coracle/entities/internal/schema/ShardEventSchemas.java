@@ -1,6 +1,5 @@
 package dev.coracle.entities.internal.schema;
 
-import dev.coracle.effects.SchemaRecordingStateMachine;
 import dev.coracle.effects.Topic;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter.Mode;
@@ -12,6 +11,7 @@ import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.SchemaHistory.Entry;
 import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import dev.coracle.entities.internal.rows.RowSource;
+import dev.coracle.internal.records.WrappedRecordCodecs;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -230,7 +230,7 @@ public final class ShardEventSchemas {
             throw new IllegalArgumentException("it was stored without a schema before level 10, and its record has"
                     + " changed since. Publish it with the version of the application that emitted it");
         }
-        return SchemaRecordingStateMachine.mapRecords(
+        return WrappedRecordCodecs.mapRecords(
                 topic.codec(), value, bytes -> known.of(topic.name(), codec).convert(bytes, id, writer));
     }
 }
