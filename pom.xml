@@ -465,6 +465,7 @@
       <modules>
         <module>coracle-race</module>
         <module>coracle-race-jraft</module>
+        <module>coracle-race-spring</module>
       </modules>
     </profile>
 

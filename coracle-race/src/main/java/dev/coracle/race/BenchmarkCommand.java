@@ -3,6 +3,7 @@ package dev.coracle.race;
 import dev.coracle.benchmarks.MachineDescription;
 import dev.coracle.race.effects.OutboxBenchmarkCommand;
 import dev.coracle.race.entities.EntityBenchmarkCommand;
+import dev.coracle.race.entities.SpringBenchmarkCommand;
 import dev.coracle.race.groups.MultiGroupBenchmarkCommand;
 import dev.coracle.race.store.StoreBenchmarkCommand;
 import java.io.IOException;
@@ -23,7 +24,8 @@ import picocli.CommandLine.Spec;
             StoreBenchmarkCommand.class,
             MultiGroupBenchmarkCommand.class,
             OutboxBenchmarkCommand.class,
-            EntityBenchmarkCommand.class
+            EntityBenchmarkCommand.class,
+            SpringBenchmarkCommand.class
         },
         description = {
             "Benchmarks Coracle and other Raft implementations under the same load.",

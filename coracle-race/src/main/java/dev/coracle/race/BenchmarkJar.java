@@ -10,6 +10,7 @@ import java.util.jar.Attributes;
 import java.util.jar.JarFile;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The jar from which a benchmarked system's processes are started. Its manifest lists the libraries in the adjacent
@@ -32,6 +33,19 @@ public record BenchmarkJar(Path jar) {
                         ? own.resolveSibling("../../coracle-race-jraft/target/coracle-race-jraft.jar")
                                 .normalize()
                         : own);
+    }
+
+    /** Returns the jar of the Spring Boot services. */
+    public static BenchmarkJar ofSpringServices() {
+        return new BenchmarkJar(ownJar().resolveSibling("../../coracle-race-spring/target/coracle-race-spring.jar")
+                .normalize());
+    }
+
+    /** Returns the libraries that the jar's manifest lists. */
+    public List<Path> libraries() {
+        return Stream.of(manifestClassPath().split(" "))
+                .map(jar::resolveSibling)
+                .toList();
     }
 
     private static Path ownJar() {
@@ -85,11 +99,14 @@ public record BenchmarkJar(Path jar) {
      * this, because earlier builds may have left other versions there.
      */
     public String version(String artifact) {
+        Matcher library = Pattern.compile("lib/" + Pattern.quote(artifact) + "-([0-9]\\S*)\\.jar")
+                .matcher(manifestClassPath());
+        return library.find() ? library.group(1) : "(unknown version)";
+    }
+
+    private String manifestClassPath() {
         try (JarFile file = new JarFile(jar.toFile())) {
-            String libraries = file.getManifest().getMainAttributes().getValue(Attributes.Name.CLASS_PATH);
-            Matcher library = Pattern.compile("lib/" + Pattern.quote(artifact) + "-([0-9]\\S*)\\.jar")
-                    .matcher(libraries);
-            return library.find() ? library.group(1) : "(unknown version)";
+            return file.getManifest().getMainAttributes().getValue(Attributes.Name.CLASS_PATH);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

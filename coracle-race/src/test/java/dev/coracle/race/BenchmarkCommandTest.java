@@ -42,6 +42,9 @@ class BenchmarkCommandTest {
             groups --seconds=0             | --turns, --seconds and --warm-seconds must be at least 1
             entities --accounts=0          | --accounts: 0 must be from 1 to 1000000
             entities --postgres=missing    | --postgres: missing must name a folder with initdb
+            spring --postgres=missing      | --postgres: missing must name a folder with initdb
+            spring --jars=missing          | --jars: missing must name a directory with Coracle's jars
+            spring --wrk=/missing/wrk      | --wrk: cannot run /missing/wrk; install wrk
             --processes --callers=all      | --callers: all must be leader, follower or client with --processes or --failover
             --failover --callers=leader    | --callers: leader must be follower or client with --failover; callers
             --failover --in-flight=1,64    | --in-flight: 1,64 must be left out with --failover, which

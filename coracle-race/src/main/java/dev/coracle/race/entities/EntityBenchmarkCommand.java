@@ -110,6 +110,10 @@ public final class EntityBenchmarkCommand implements Callable<Integer> {
                     "--accounts: " + accounts + " must be from 1 to " + MAX_ACCOUNTS
                             + "; the part scale opens 22 times as many");
         }
+        checkPostgres(spec, postgres);
+    }
+
+    static void checkPostgres(CommandSpec spec, @Nullable Path postgres) {
         if (postgres != null && !hasPrograms(postgres)) {
             throw new ParameterException(
                     spec.commandLine(),

@@ -124,11 +124,13 @@ final class PostgresServers implements AutoCloseable {
     }
 
     Connection connect() throws SQLException {
-        return DriverManager.getConnection(
-                "jdbc:postgresql://" + BenchmarkClusterConfig.HOST + ":" + ports.get(0)
-                        + "/postgres?sslmode=disable&socketTimeout=" + PATIENCE.toSeconds(),
-                "race",
-                password);
+        return DriverManager.getConnection(url() + "&socketTimeout=" + PATIENCE.toSeconds());
+    }
+
+    /** Returns the primary's JDBC URL, including the credentials. */
+    String url() {
+        return "jdbc:postgresql://" + BenchmarkClusterConfig.HOST + ":" + ports.get(0)
+                + "/postgres?sslmode=disable&user=race&password=" + password;
     }
 
     /** Runs {@code "SELECT " + query} on the primary, and returns the first column of the first row. */

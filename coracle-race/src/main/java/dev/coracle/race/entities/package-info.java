@@ -1,4 +1,4 @@
-/** The {@code race entities} benchmark, which compares entities with a hand-written state machine and PostgreSQL. */
+/** The benchmarks that compare entities with a hand-written state machine and PostgreSQL. */
 @NullMarked
 package dev.coracle.race.entities;
 
