@@ -1,6 +1,7 @@
 package dev.coracle.internal.request;
 
 import dev.coracle.node.transport.FlushBatcher;
+import java.util.Iterator;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
@@ -76,12 +77,21 @@ public final class SerializationWorkQueue {
 
     private void drain() {
         try {
-            FlushBatcher.run(TASKS_PER_TURN, this::runTasks);
+            // A single task shares no flush, so it is not worth waking the batcher's timer.
+            FlushBatcher.run(hasSeveralTasks() ? TASKS_PER_TURN : 1, this::runTasks);
         } finally {
             running = null;
             draining.set(false);
             start();
         }
+    }
+
+    private boolean hasSeveralTasks() {
+        Iterator<Task> queued = tasks.iterator();
+        if (queued.hasNext()) {
+            queued.next();
+        }
+        return queued.hasNext();
     }
 
     private void runTasks() {

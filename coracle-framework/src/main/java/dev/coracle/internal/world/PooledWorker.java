@@ -5,20 +5,24 @@ import dev.coracle.node.Agent;
 import dev.coracle.node.Clock;
 import dev.coracle.node.host.SharedThreadPools;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 /** A worker that has no thread of its own. It runs its tasks one at a time on one of the host's shared thread pools. */
-final class PooledWorker implements World.Worker, Agent {
+public final class PooledWorker implements World.Worker, Agent {
     private final String name;
+    private final Clock clock;
     private final Consumer<Throwable> onError;
 
     /** The pending tasks. Guarded by itself. */
     private final ScheduledTaskQueue tasks;
 
     private volatile Runnable wakeUp = () -> {};
+    private volatile LongConsumer wakeAfter = delayNanos -> {};
     private volatile Runnable leavePool = () -> {};
 
     private PooledWorker(String name, Clock clock, Consumer<Throwable> onError) {
         this.name = name;
+        this.clock = clock;
         this.onError = onError;
         this.tasks = new ScheduledTaskQueue(clock);
     }
@@ -30,8 +34,20 @@ final class PooledWorker implements World.Worker, Agent {
             Clock clock,
             Consumer<Throwable> onError) {
         PooledWorker worker = new PooledWorker(name, clock, onError);
-        worker.leavePool = pools.add(kind, worker, onError);
+        SharedThreadPools.ScheduledAgent scheduled = pools.add(kind, worker, onError);
+        worker.wakeAfter = scheduled::wakeAfter;
+        worker.leavePool = scheduled::finish;
         return worker;
+    }
+
+    /**
+     * Schedules a task that may run early. A pooled worker runs it at the next multiple of {@code maxDelayNanos}, so
+     * that one wake-up serves the tasks of all groups.
+     */
+    public static void scheduleWithin(World.Worker worker, Runnable task, long maxDelayNanos) {
+        long earlyNanos =
+                worker instanceof PooledWorker pooled ? Math.floorMod(pooled.clock.nanoTime(), maxDelayNanos) : 0;
+        worker.schedule(task, maxDelayNanos - earlyNanos);
     }
 
     @Override
@@ -54,7 +70,9 @@ final class PooledWorker implements World.Worker, Agent {
         synchronized (tasks) {
             first = tasks.add(task, delayNanos, periodNanos);
         }
-        if (first) {
+        if (first && delayNanos > 0) {
+            wakeAfter.accept(delayNanos);
+        } else if (first) {
             wakeUp.run();
         }
     }

@@ -3,6 +3,7 @@ package dev.coracle.internal.request;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.World;
+import dev.coracle.node.transport.FlushBatcher;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -10,6 +11,7 @@ import org.junit.jupiter.api.Test;
 class SerializationWorkQueueTest {
     private final List<Runnable> timers = new ArrayList<>();
     private final List<Runnable> waitingForThread = new ArrayList<>();
+    private final List<Boolean> batched = new ArrayList<>();
     private final List<String> events = new ArrayList<>();
     private final SerializationWorkQueue queue =
             new SerializationWorkQueue(waitingForThread::add, new RetryAndDeadlineScheduler(new World.Worker() {
@@ -32,6 +34,7 @@ class SerializationWorkQueueTest {
             @Override
             public void run() {
                 events.add(name + " runs");
+                batched.add(FlushBatcher.defer(() -> {}));
             }
 
             @Override
@@ -44,6 +47,16 @@ class SerializationWorkQueueTest {
                 return overdue;
             }
         };
+    }
+
+    @Test
+    void onlySeveralTasksDeferTheirFlushes() {
+        queue.add(task("a", false));
+        waitingForThread.remove(0).run();
+        queue.add(task("b", false));
+        queue.add(task("c", false));
+        waitingForThread.remove(0).run();
+        assertThat(batched).containsExactly(false, true, true);
     }
 
     @Test

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.World;
 import dev.coracle.internal.world.PooledHosts.Replica;
+import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
+import dev.coracle.node.host.SharedThreadPools;
 import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.testsupport.Await;
 import java.nio.file.Path;
@@ -40,6 +42,18 @@ class PooledWorkerFactoryTest {
 
     private static void proposeToEach(PooledHosts cluster, int from, int to) {
         IntStream.range(from, to).mapToObj(cluster::propose).toList().forEach(CompletableFuture::join);
+    }
+
+    @Test
+    void aTaskThatMayRunEarlyIsDueAtTheNextMultipleOfItsDelay() {
+        long hour = TimeUnit.HOURS.toNanos(1);
+        Clock clock = () -> 7 * hour + 5;
+        try (var pools = new SharedThreadPools("pooled", clock, gate::completeExceptionally);
+                World.Worker worker = PooledWorker.start(
+                        pools, SharedThreadPools.Kind.RESERVED, "any", clock, gate::completeExceptionally)) {
+            PooledWorker.scheduleWithin(worker, () -> {}, hour);
+            assertThat(((PooledWorker) worker).restNanos(clock.nanoTime())).isEqualTo(hour - 5);
+        }
     }
 
     @Test

@@ -13,6 +13,7 @@ import dev.coracle.node.internal.base.NodeLogging;
 import dev.coracle.node.internal.pool.ElasticWorkerPool;
 import dev.coracle.node.internal.pool.WorkerScheduler.Handle;
 import dev.coracle.node.transport.DaemonThreadFactory;
+import dev.coracle.node.transport.FlushBatcher;
 import dev.coracle.raft.Check;
 import java.util.EnumMap;
 import java.util.List;
@@ -138,6 +139,7 @@ public final class SharedThreadPools implements AutoCloseable {
         };
         SharedNodeWorkers created = new SharedNodeWorkers(log, endOfRound, clock, onError);
         appliers.dispatchLaterIf(created::isInRoundOfLoops);
+        appliers.batchSingleAgentsIf(FlushBatcher::isTimerRunning);
         loops = AgentRunner.start(threadName("loop"), created.loops(), clock, FOREVER_NANOS, onError);
         storage = AgentRunner.start(threadName("storage"), created.storage(), clock, FOREVER_NANOS, onError);
         housekeeping = pool(Kind.RESERVED).add(log.housekeeping(), HOUSEKEEPING_NANOS, onError);
@@ -149,10 +151,30 @@ public final class SharedThreadPools implements AutoCloseable {
      * elapsed.
      *
      * @param onAgentError called if the worker throws an exception, after which the worker is not run again
-     * @return a non-blocking action that unschedules the worker after one final call of {@code doWork}
      */
-    public Runnable add(Kind kind, Agent agent, Consumer<Throwable> onAgentError) {
-        return pool(kind).add(agent, FOREVER_NANOS, onAgentError)::finish;
+    public ScheduledAgent add(Kind kind, Agent agent, Consumer<Throwable> onAgentError) {
+        return new ScheduledAgent(pool(kind), pool(kind).add(agent, FOREVER_NANOS, onAgentError));
+    }
+
+    /** An agent that runs on one of the pools. Its methods do not block. */
+    public static final class ScheduledAgent {
+        private final ElasticWorkerPool pool;
+        private final Handle handle;
+
+        private ScheduledAgent(ElasticWorkerPool pool, Handle handle) {
+            this.pool = pool;
+            this.handle = handle;
+        }
+
+        /** Tells the pool that the agent's {@link Agent#restNanos} have shrunk to this delay. */
+        public void wakeAfter(long delayNanos) {
+            pool.wakeAfter(handle, delayNanos);
+        }
+
+        /** Removes the agent after one final call of {@code doWork}. */
+        public void finish() {
+            handle.finish();
+        }
     }
 
     /** Runs a task on a pool. */

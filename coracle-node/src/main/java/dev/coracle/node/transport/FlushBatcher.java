@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * flushes are deferred until the batch ends. Each instance represents one batch.
  *
  * <p>A batch may run application code that is slow or blocks. A timer therefore runs any flush that has been deferred
- * for one to two milliseconds. All nodes in a process share this timer.
+ * for one to three milliseconds. All nodes in a process share this timer.
  */
 public final class FlushBatcher {
     /**
@@ -45,6 +45,10 @@ public final class FlushBatcher {
 
     private static final Logger LOG = LoggerFactory.getLogger(FlushBatcher.class);
     private static final long TICK_MILLIS = 1;
+
+    /** The interval while the timer has seen no deferred flush. Most batches end before the timer looks at them. */
+    private static final long QUIET_TICK_MILLIS = 2;
+
     private static final long IDLE_SECONDS = 1;
 
     private static final ThreadLocal<@Nullable FlushBatcher> CURRENT = new ThreadLocal<>();
@@ -70,8 +74,8 @@ public final class FlushBatcher {
     private static final AtomicBoolean TICKING = new AtomicBoolean();
 
     /**
-     * Whether any thread has deferred a flush since the last timer tick. If so, the timer keeps ticking, which is
-     * cheaper than restarting it.
+     * Whether any thread has deferred a flush while the next tick was already scheduled. If so, the timer keeps
+     * ticking, which is cheaper than restarting it.
      */
     private static volatile boolean busy;
 
@@ -257,16 +261,21 @@ public final class FlushBatcher {
         return ++ticks;
     }
 
-    /** Ensures that a timer tick is scheduled. Returns false if the timer's thread cannot be started. */
-    private static boolean startTimer() {
-        busy = true;
-        return scheduleTick();
+    /** Returns whether the timer is running, so that deferring a flush would not have to wake its thread. */
+    public static boolean isTimerRunning() {
+        return TICKING.get();
     }
 
-    private static boolean scheduleTick() {
+    /** Ensures that a timer tick is scheduled. Returns false if the timer's thread cannot be started. */
+    private static boolean startTimer() {
+        busy = TICKING.get();
+        return scheduleTick(QUIET_TICK_MILLIS);
+    }
+
+    private static boolean scheduleTick(long delayMillis) {
         if (!TICKING.get() && TICKING.compareAndSet(false, true)) {
             try {
-                var unused = TIMER.schedule(FlushBatcher::tick, TICK_MILLIS, TimeUnit.MILLISECONDS);
+                var unused = TIMER.schedule(FlushBatcher::tick, delayMillis, TimeUnit.MILLISECONDS);
             } catch (OutOfMemoryError noThread) {
                 TICKING.set(false);
                 return false;
@@ -288,8 +297,10 @@ public final class FlushBatcher {
             LOG.error("a deferred flush failed", e);
         } finally {
             TICKING.set(false);
-            if (wasBusy || !WAITING.isEmpty()) {
-                scheduleTick();
+            if (!WAITING.isEmpty()) {
+                scheduleTick(TICK_MILLIS);
+            } else if (wasBusy) {
+                scheduleTick(QUIET_TICK_MILLIS);
             }
         }
     }

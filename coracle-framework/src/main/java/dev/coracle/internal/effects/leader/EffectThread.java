@@ -2,6 +2,7 @@ package dev.coracle.internal.effects.leader;
 
 import dev.coracle.World;
 import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.world.PooledWorker;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.util.function.Consumer;
@@ -26,9 +27,20 @@ public final class EffectThread implements AutoCloseable {
 
     synchronized void schedule(Runnable task, long delayNanos) {
         if (!closed) {
-            worker = worker == null ? factory.get() : worker;
-            worker.schedule(task, delayNanos);
+            worker().schedule(task, delayNanos);
         }
+    }
+
+    /** Schedules a task that may run early, to share a wake-up with other groups. */
+    synchronized void scheduleWithin(Runnable task, long maxDelayNanos) {
+        if (!closed) {
+            PooledWorker.scheduleWithin(worker(), task, maxDelayNanos);
+        }
+    }
+
+    private World.Worker worker() {
+        worker = worker == null ? factory.get() : worker;
+        return worker;
     }
 
     /**

@@ -211,7 +211,7 @@ final class PendingLeaderCallQueue<R extends @Nullable Object> {
     private void expireLater() {
         if (!expiryIsDue && !waiting.isEmpty()) {
             expiryIsDue = true;
-            worker.schedule(this::expire, timing.tickNanos());
+            worker.scheduleWithin(this::expire, timing.tickNanos());
         }
     }
 

@@ -184,6 +184,22 @@ public abstract sealed class WorkerScheduler permits SingleThreadWorkerScheduler
     }
 
     /**
+     * Ensures that an agent runs by {@code dueNanos}, and returns whether that depends on its timer. The caller must
+     * hold the lock.
+     */
+    final boolean advanceTimer(Handle handle, long dueNanos) {
+        if (!handle.resting) {
+            // The agent may already have computed its rest, so it must run again and compute a new one.
+            handle.signalled = true;
+            return false;
+        }
+        if (handle.timerIndex == WorkerTimerQueue.NONE || dueNanos - handle.dueNanos < 0) {
+            timers.set(handle, dueNanos);
+        }
+        return true;
+    }
+
+    /**
      * Wakes the next agent whose timer has expired, and returns whether there was one. The caller must hold the lock.
      */
     final boolean maybeFireTimer(long now) {

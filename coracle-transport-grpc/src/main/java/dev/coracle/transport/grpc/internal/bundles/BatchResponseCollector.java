@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 public final class BatchResponseCollector {
     /**
      * The time for which a response may be delayed so that it can be sent together with others. The intended maximum
-     * delay is 2 ms, and this value is lower because timers fire late.
+     * delay is 3 ms, and this value is lower because timers fire late.
      */
     static final long HOLD_NANOS = TimeUnit.MICROSECONDS.toNanos(1500);
 
