@@ -19,7 +19,7 @@ final class LinuxCounters {
     private static final Pattern CORACLE_THREAD =
             Pattern.compile("Name:\\s+coracle-([a-z]+).*\\nvoluntary_ctxt_switches:\\s+(\\d+)", Pattern.DOTALL);
 
-    /** A thread, identified by its directory in {@code /proc}. */
+    /** A thread, identified by its directory in {@code /proc}. Linux truncates the pool's name to seven letters. */
     record PoolThread(String pool, Path directory) {}
 
     private LinuxCounters() {}

@@ -128,6 +128,7 @@ final class SpringBenchmark {
                 byPool.values().stream().mapToDouble(Double::doubleValue).sum(),
                 unit,
                 byPool.entrySet().stream()
+                        .filter(pool -> pool.getValue() > 0)
                         .map(pool -> BenchmarkReportPrinter.format("%s %.1f", pool.getKey(), pool.getValue()))
                         .collect(Collectors.joining(", "))));
     }
