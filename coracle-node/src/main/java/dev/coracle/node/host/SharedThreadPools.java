@@ -13,7 +13,6 @@ import dev.coracle.node.internal.base.NodeLogging;
 import dev.coracle.node.internal.pool.ElasticWorkerPool;
 import dev.coracle.node.internal.pool.WorkerScheduler.Handle;
 import dev.coracle.node.transport.DaemonThreadFactory;
-import dev.coracle.node.transport.FlushBatcher;
 import dev.coracle.raft.Check;
 import java.util.EnumMap;
 import java.util.List;
@@ -139,7 +138,6 @@ public final class SharedThreadPools implements AutoCloseable {
         };
         SharedNodeWorkers created = new SharedNodeWorkers(log, endOfRound, clock, onError);
         appliers.dispatchLaterIf(created::isInRoundOfLoops);
-        appliers.batchSingleAgentsIf(FlushBatcher::isTimerRunning);
         loops = AgentRunner.start(threadName("loop"), created.loops(), clock, FOREVER_NANOS, onError);
         storage = AgentRunner.start(threadName("storage"), created.storage(), clock, FOREVER_NANOS, onError);
         housekeeping = pool(Kind.RESERVED).add(log.housekeeping(), HOUSEKEEPING_NANOS, onError);

@@ -261,11 +261,6 @@ public final class FlushBatcher {
         return ++ticks;
     }
 
-    /** Returns whether the timer is running, so that deferring a flush would not have to wake its thread. */
-    public static boolean isTimerRunning() {
-        return TICKING.get();
-    }
-
     /** Ensures that a timer tick is scheduled. Returns false if the timer's thread cannot be started. */
     private static boolean startTimer() {
         busy = TICKING.get();

@@ -87,8 +87,8 @@ public final class ElasticWorkerPool extends WorkerScheduler {
     private final List<Worker> idle;
 
     /**
-     * The number of worker threads that are about to look at the ready queue, because they have been started or woken,
-     * or have finished a batch.
+     * The number of worker threads that have been started or woken to run a queued agent, but have not looked at the
+     * ready queue yet.
      */
     private int arriving;
 
@@ -108,7 +108,6 @@ public final class ElasticWorkerPool extends WorkerScheduler {
     private long lookedNanos;
     private long grewNanos;
     private boolean closed;
-    private volatile BooleanSupplier batchesSingleAgents = () -> false;
 
     private final FlushBatcher.Flush wakeWorkers = new FlushBatcher.Flush() {
         // Wakes a worker thread for each queued task. Called only if the thread that queued the tasks has blocked
@@ -167,14 +166,6 @@ public final class ElasticWorkerPool extends WorkerScheduler {
                 wakeTimekeeperBy(dueNanos);
             }
         }
-    }
-
-    /**
-     * Defers an agent's flushes while the condition holds, even if no other agent is waiting. The agent's worker then
-     * does the follow-up work itself, instead of waking other threads.
-     */
-    public void batchSingleAgentsIf(BooleanSupplier condition) {
-        batchesSingleAgents = condition;
     }
 
     /**
@@ -441,7 +432,7 @@ public final class ElasticWorkerPool extends WorkerScheduler {
         private final Runnable runBatch = this::runBatch;
 
         // isIdle is true while this worker is in the list of idle workers. isArriving is true from when the worker is
-        // woken, started or done with a batch until it checks the ready queue.
+        // woken or started until it checks the ready queue.
         private boolean isIdle;
         private boolean isArriving = true;
 
@@ -541,7 +532,7 @@ public final class ElasticWorkerPool extends WorkerScheduler {
             if (taken == null) {
                 sleep(sleepNanos);
             } else {
-                FlushBatcher.run(othersWait || batchesSingleAgents.getAsBoolean() ? 2 : 1, runBatch);
+                FlushBatcher.run(othersWait ? 2 : 1, runBatch);
             }
             return true;
         }
@@ -560,20 +551,6 @@ public final class ElasticWorkerPool extends WorkerScheduler {
                 agent.turn(Integer.MAX_VALUE);
                 inTurn = false;
             } while (othersWait && agent.turnEndNanos - endNanos < 0 && maybeTakeAfter(agent));
-            announceReturn();
-        }
-
-        /**
-         * Keeps the batch's flushes from waking another worker, since they do not block and this worker checks the
-         * queue next. If agents are already waiting, this worker has fallen behind and does need help.
-         */
-        private void announceReturn() {
-            synchronized (lock) {
-                if (first == null) {
-                    isArriving = true;
-                    arriving++;
-                }
-            }
         }
 
         private boolean maybeTakeAfter(Handle done) {

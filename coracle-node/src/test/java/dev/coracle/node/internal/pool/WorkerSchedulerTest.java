@@ -566,53 +566,6 @@ class WorkerSchedulerTest {
         probe.awaitCalls(2);
     }
 
-    /** Starts two workers that batch single agents, and adds two resting agents. */
-    private void startBatchingWorkers() {
-        startGrowing(2, 2);
-        CompletableFuture<Boolean> both = new CompletableFuture<>();
-        new Probe().does(both::join).add().awaitCalls(1);
-        new Probe().does(() -> both.complete(true)).addAndRest();
-        ((ElasticWorkerPool) pool).batchSingleAgentsIf(() -> true);
-    }
-
-    @Test
-    void aWorkerRunsTheAgentThatItsFlushWakes() {
-        startBatchingWorkers();
-        CompletableFuture<Thread> flusher = new CompletableFuture<>();
-        CompletableFuture<Thread> runner = new CompletableFuture<>();
-        Probe first = probes.get(0);
-        Probe second = probes.get(1).does(() -> runner.complete(Thread.currentThread()));
-        first.does(() -> FlushBatcher.defer(new FlushBatcher.Flush() {
-            @Override
-            public void flush() {
-                // The timer has taken the flush on a slow machine, so the test tries again.
-            }
-
-            @Override
-            public void flushAtEnd() {
-                second.wake.run();
-                flusher.complete(Thread.currentThread());
-            }
-        }));
-        while (!flusher.isDone()) {
-            first.wake.run();
-            awaitIdle();
-        }
-        assertThat(runner.join()).isSameAs(flusher.join());
-    }
-
-    @Test
-    void aSingleAgentThatBlocksDoesNotHoldUpTheAgentThatItHasWoken() {
-        startBatchingWorkers();
-        Probe second = probes.get(1);
-        Probe first = probes.get(0).does(() -> {
-            second.wake.run();
-            gate.join();
-        });
-        first.wake.run();
-        second.awaitCalls(2);
-    }
-
     /** Moves the clock until the condition holds. */
     private void passTimeUntil(BooleanSupplier condition) {
         Await.until(() -> time.addAndGet(ElasticWorkerPool.LOOK_NANOS) > 0 && condition.getAsBoolean());
