@@ -356,7 +356,7 @@ final class Customers {
                 .thenCompose(page -> CompletableFuture.allOf(page.values().stream()
                         .map(work -> {
                             audit.require(
-                                    (work.attempts() > 0 || work.endedLeaders() >= 3)
+                                    (work.attempts() > 0 || work.endedLeaders() >= 2)
                                             && !work.nextAttempt().equals(ParkedWork.WHEN_RESUMED)
                                             && Collections.frequency(page.keys(), work.id()) == 1,
                                     Promise.TASK_LISTING,

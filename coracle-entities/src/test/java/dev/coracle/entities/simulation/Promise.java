@@ -36,7 +36,7 @@ enum Promise {
     TASK_ISOLATION,
     /** A planned handover starts no task, and waits for those that are running. */
     TASK_HANDOVER,
-    /** Only starts of inherited tasks are counted, each before its handler runs. A fourth start follows a suspension. */
+    /** Only starts of inherited tasks are counted, each before its handler runs. A third one follows a suspension. */
     TASK_CRASHES,
     /** The list of failing tasks has only tasks that await a retry, in pages without duplicates. */
     TASK_LISTING,

@@ -202,7 +202,7 @@ final class TaskWitness implements Environment {
         }
         audit.require(
                 committed == task.unfinishedStarts() + (submitted.isRecorded() ? 1 : 0)
-                        && committed <= Math.max(3, task.suspendedAt() + 1)
+                        && committed <= Math.max(2, task.suspendedAt() + 1)
                         && (committed == 0 || task.id() <= inheritedId),
                 Promise.TASK_CRASHES,
                 "%s starts %s with %d committed starts",

@@ -152,7 +152,7 @@ class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Env
         services.add(CHARGE, (cents, attempt) -> new Booking.Note("attempt " + attempt.number()));
         bookings.of("ann").call(new Pay(1)).join();
         bookings.of("bob").call(new Pay(2)).join();
-        for (int crash = 0; crash < 3; crash++) {
+        for (int crash = 0; crash < 2; crash++) {
             assertThat(changeLeader()).containsExactly("ann", "bob");
         }
         assertThat(changeLeader()).isEmpty();
@@ -171,7 +171,7 @@ class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Env
 
         ParkedWork suspect = admin.failingTasks("", 10).join().values().get(0);
         assertThat(List.of(suspect.key(), suspect.attempts(), suspect.endedLeaders()))
-                .containsExactly("ann", 0, 4);
+                .containsExactly("ann", 0, 3);
         assertThat(admin.repeat(suspect.id()).join()).isTrue();
         assertThat(started()).containsExactly("ann");
         assertThat(admin.discard(suspect.id()).join()).isTrue();
@@ -203,7 +203,7 @@ class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Env
         }
     }
 
-    /** Exits in a task's third recorded start, and hands over in a shutdown hook, as Spring does. */
+    /** Exits in a task's third start, and hands over in a shutdown hook, as Spring does. */
     static final class ExitingHandler {
         private ExitingHandler() {}
 
@@ -211,7 +211,6 @@ class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Env
             TaskRacesTest test = new TaskRacesTest();
             test.start();
             test.bookings.of("ann").call(new Pay(1)).join();
-            test.changeLeader();
             test.changeLeader();
             test.services.add(CHARGE, (cents, attempt) -> {
                 System.exit(1);

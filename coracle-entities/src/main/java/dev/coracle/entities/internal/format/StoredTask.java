@@ -34,7 +34,8 @@ public record StoredTask(
     /** How long a suspended task waits, which is also the longest backoff. */
     public static final long SUSPENSION_MILLIS = 300_000;
 
-    private static final int MAX_UNFINISHED_STARTS = 3;
+    /** A task's first start is not recorded, so this allows three unfinished starts. */
+    private static final int MAX_RECORDED_STARTS = 2;
 
     /** The due time that marks a task as parked, which means that its automatic retries have been given up. */
     public static final long GIVEN_UP = 1L << 62;
@@ -101,11 +102,11 @@ public record StoredTask(
 
     /** Returns whether the task may be crashing its leaders, and has not waited since its last start. */
     public boolean needsSuspension() {
-        return unfinishedStarts >= MAX_UNFINISHED_STARTS && unfinishedStarts > suspendedAt;
+        return unfinishedStarts >= MAX_RECORDED_STARTS && unfinishedStarts > suspendedAt;
     }
 
     public StoredTask suspended(long nowMillis) {
-        String why = unfinishedStarts + " leaders in a row stopped while it was running, so it may be crashing them";
+        String why = "at least " + unfinishedStarts + " leaders in a row stopped while it was running, so it may be crashing them";
         return new StoredTask(
                 type,
                 input,
