@@ -126,7 +126,8 @@ class RollingRestartApplication {
         return new CallbackLifecycle(
                 0,
                 () -> {
-                    work(5_000);
+                    // Outlast the two election timeouts after which a running host takes back its shards.
+                    work(7_000);
                     prices.cents.set(500);
                     subscribed.set(true);
                 },

@@ -55,7 +55,7 @@ class RollingRestartLongTest {
         int before = printed("ordered").size();
         Await.until(
                 "orders continue while the leaders are rebalanced",
-                () -> printed("ordered").size() > before + 100);
+                () -> printed("ordered").size() > before + 150);
         Files.createFile(folder.resolve(RollingRestartApplication.STOP_FILE));
         instances.values().forEach(instance -> await("idle", instance));
 
@@ -74,6 +74,9 @@ class RollingRestartLongTest {
                         "--logging.level.dev.coracle=info",
                         "--coracle.host.enabled=true",
                         "--coracle.host.entity-shards.orders=6",
+                        // On an overloaded machine, a stall must not count as a fault, which may repeat tasks.
+                        "--coracle.election-ticks=30",
+                        "--coracle.request-timeout=30s",
                         "--coracle.segment-bytes=4MB",
                         "--coracle.daemon-threads=false",
                         "--coracle.founders=" + String.join(",", addresses),
