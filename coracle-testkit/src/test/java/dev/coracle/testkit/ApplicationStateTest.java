@@ -85,6 +85,21 @@ class ApplicationStateTest {
     }
 
     @Test
+    void aStoppingLeaderHandsOverAfterAnotherTransferHasFailed() {
+        try (var cluster = start(1, true)) {
+            int leader = cluster.leader();
+            long unreachable = cluster.member((leader + 1) % 3).id();
+            cluster.crash((leader + 1) % 3);
+            var unused = cluster.member(leader).transferLeadership(unreachable);
+            cluster.run(Duration.ofMillis(20));
+
+            cluster.member(leader).setApplicationRunning(false).join();
+
+            assertThat(cluster.leader()).isEqualTo((leader + 2) % 3);
+        }
+    }
+
+    @Test
     void aHostTakesItsShareOnlyWhileItsApplicationRuns() {
         try (SimulatedHosts hosts = new SimulatedHosts(1, 3, builder -> builder.applicationRunning(false))) {
             hosts.shards(

@@ -8,6 +8,7 @@ import dev.coracle.Member;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.effects.Once;
+import dev.coracle.entities.Command;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.EntityHost;
 import dev.coracle.entities.EntityType;
@@ -46,7 +47,7 @@ class TaskHandoverTest {
     /** The host of each attempt at the current task. */
     private final List<Long> starts = new CopyOnWriteArrayList<>();
 
-    private volatile CompletableFuture<Note> response = new CompletableFuture<>();
+    private volatile CompletableFuture<Command<Booking, ?>> response = new CompletableFuture<>();
     private Duration requestTimeout = Duration.ofSeconds(5);
     private int electionTicks = 10;
     private boolean applicationRunning = true;
@@ -66,8 +67,9 @@ class TaskHandoverTest {
                     .service(Booking.PriceList.class, () -> id)
                     .taskHandoverTimeout(handoverTimeout)
                     .handler(CHARGE, (cents, attempt) -> {
+                        CompletableFuture<Command<Booking, ?>> outcome = response;
                         starts.add(id);
-                        return response.get();
+                        return outcome.get();
                     });
             hosts.put(
                     id,
@@ -151,15 +153,54 @@ class TaskHandoverTest {
         assertThat(starts).doesNotContain(starting);
     }
 
-    @Test
-    void aStartingLeaderRunsNoCommandOnceAnotherHostIsRunning() throws Exception {
+    /** Starts a task on a cluster that is starting, and returns a follower that has caught up. */
+    private long startClusterWithTask() throws Exception {
         electionTicks = 40;
         requestTimeout = Await.TIMEOUT;
         applicationRunning = false;
         start(3, 3, LONG);
-        long running = startTask("startup") % 3 + 1;
+        long follower = startTask("startup") % 3 + 1;
         // Verification waits until every replica has caught up.
         client.verify(SHARD, Await.TIMEOUT).join();
+        return follower;
+    }
+
+    @Test
+    void aStartingLeaderRunsNoQueryOnceAnotherHostIsRunning() throws Exception {
+        long running = startClusterWithTask();
+        assertThat(bookings.of("startup").query(new Booking.Price()).join()).isEqualTo(starts.get(0));
+        hosts.get(running).setApplicationRunning(true).join();
+
+        assertThat(bookings.of("startup").query(new Booking.Price()).join()).isEqualTo(running);
+    }
+
+    @Test
+    void aStartingLeaderFinishesItsTaskButRunsNoTimerOnceAnotherHostIsRunning() throws Exception {
+        long running = startClusterWithTask();
+        CompletableFuture<Command<Booking, ?>> first = response;
+        response = new CompletableFuture<>();
+        bookings.of("second").call(new Pay(1), Once.key("pay")).join();
+        Await.until(() -> starts.size() == 2);
+        client.verify(SHARD, Await.TIMEOUT).join();
+        hosts.get(running).setApplicationRunning(true).join();
+
+        // The first outcome becomes a timer, while the second task delays the handover.
+        first.complete(new Booking.NotePrice());
+        Await.until(
+                () -> hosts.get(running).replicas().get(SHARD).effectsStatus().tasks() == 1);
+        response.complete(null);
+
+        Await.until(
+                () -> hosts.get(running).replicas().get(SHARD).effectsStatus().tasks() == 0);
+        Await.untilAsserted(() -> assertThat(
+                        bookings.of("startup").find().join().orElseThrow().notes())
+                .containsExactly("price " + running));
+        assertThat(starts).hasSize(2);
+    }
+
+    @Test
+    void aStartingLeaderRunsNoCommandOnceAnotherHostIsRunning() throws Exception {
+        long running = startClusterWithTask();
         hosts.get(running).setApplicationRunning(true).join();
 
         bookings.of("order").call(new Booking.NotePrice(), Once.key("order")).join();

@@ -28,6 +28,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,6 +63,8 @@ public final class QueryRunner<C, R extends @Nullable Object> {
 
     /** The query that is running on the state machine's thread, or null. */
     private volatile @Nullable Running running;
+
+    private volatile @Nullable Supplier<CompletableFuture<Boolean>> gate;
 
     /**
      * The pending asynchronous queries, ordered by deadline. The thread that removes a query must respond to it. The
@@ -109,10 +112,37 @@ public final class QueryRunner<C, R extends @Nullable Object> {
     }
 
     /**
+     * Makes each query on the leader wait for the future that {@code value} returns. If the result is false, the query's
+     * sender retries. Null ends the waiting.
+     */
+    public void setGate(@Nullable Supplier<CompletableFuture<Boolean>> value) {
+        gate = value;
+    }
+
+    /**
      * Runs a query that arrived in the given term, and completes {@code reply} immediately or later. Must be called on
      * the state machine's thread.
      */
     void run(byte[] query, long term, long deadlineNanos, Reply<R> reply) {
+        Supplier<CompletableFuture<Boolean>> current = gate;
+        if (current == null) {
+            runNow(query, term, deadlineNanos, reply);
+            return;
+        }
+        var unused = current.get().thenAccept(mayServe -> {
+            if (mayServe) {
+                node.readAt(
+                        0,
+                        deadlineNanos,
+                        ReplyCallbackFactory.onDone(reply, index -> runNow(query, term, deadlineNanos, reply)));
+            } else {
+                reply.failed(ReplyCallbackFactory.failure(
+                        Failure.Kind.NO_LEADER, "the leader's application is starting or stopping"));
+            }
+        });
+    }
+
+    private void runNow(byte[] query, long term, long deadlineNanos, Reply<R> reply) {
         long nowNanos = route.nanoTime();
         // Set the running query before checking leadership. Other threads read the two in the opposite order, so a
         // thread that sees the loss of leadership also sees this query.

@@ -247,7 +247,12 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
                 RemoteRequestRouter.Limit.NONE);
 
         preference = new RunningLeaderPreference(
-                settings.application, this::taskContext, context::protocol, effects.<C, R>decisions(), resources);
+                settings.application,
+                this::taskContext,
+                context::protocol,
+                effects.<C, R>decisions(),
+                queries,
+                resources);
         observer = new GroupStateChangeDispatcher(
                 node,
                 counters,

@@ -3,12 +3,14 @@ package dev.coracle.internal.member;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.command.QueryRunner;
 import dev.coracle.internal.effects.leader.DecidingStateMachineRunner;
 import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.RunningVoterFinder;
 import dev.coracle.internal.settings.ApplicationState;
 import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.node.Failure;
 import dev.coracle.node.NodeStatus;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.RawNode;
@@ -23,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Hands over the leadership while this process's application is starting or stopping. If no running voter can take
- * over, this member keeps serving, and tries again after each election timeout. It also tries before each turn of a
- * deciding state machine, whose commands could otherwise use uninitialized or closed services. Thread-safe.
+ * over, this member keeps serving, and tries again after each election timeout. It also tries before each turn and query
+ * of a deciding state machine, which could otherwise use uninitialized or closed services. Thread-safe.
  */
 final class RunningLeaderPreference implements ApplicationState.Listener {
     private static final int MIN_BACKOFF_TIMEOUTS = 4;
@@ -36,6 +38,7 @@ final class RunningLeaderPreference implements ApplicationState.Listener {
     private final Supplier<@Nullable LeaderTaskContext> context;
     private final Supplier<MembershipProtocol> protocol;
     private final @Nullable DecidingStateMachineRunner<?, ?> decisions;
+    private final QueryRunner<?, ?> queries;
     private final MemberResources resources;
     private final MemberTiming timing;
 
@@ -58,6 +61,12 @@ final class RunningLeaderPreference implements ApplicationState.Listener {
     /** The latest term in which all voters were probed. */
     private volatile long probedTerm;
 
+    /** The term of the last gated turn if that turn was held, and otherwise 0. */
+    private volatile long heldTerm;
+
+    /** The latest term in which a query was told to wait for a successor. */
+    private volatile long deferredQueryTerm;
+
     /** Whether each turn waits for an attempt. This is false during a shutdown's first attempt, which lets tasks finish. */
     private volatile boolean gatesTurns;
 
@@ -66,11 +75,13 @@ final class RunningLeaderPreference implements ApplicationState.Listener {
             Supplier<@Nullable LeaderTaskContext> context,
             Supplier<MembershipProtocol> protocol,
             @Nullable DecidingStateMachineRunner<?, ?> decisions,
+            QueryRunner<?, ?> queries,
             MemberResources resources) {
         this.application = application;
         this.context = context;
         this.protocol = protocol;
         this.decisions = decisions;
+        this.queries = queries;
         this.resources = resources;
         timing = resources.timing;
         needsRebalance = new AtomicBoolean(!application.isRunning());
@@ -98,25 +109,77 @@ final class RunningLeaderPreference implements ApplicationState.Listener {
         backoffs.clear();
         probedTerm = 0;
         // A shutdown waits for only this attempt, so give slow voters more time.
-        return enqueueAttempt(2 * timing.electionNanos()).thenRun(this::updateTurnGate);
+        return enqueueAttempt(2 * timing.electionNanos(), false).thenRun(this::updateTurnGate);
     }
 
     private synchronized void updateTurnGate() {
         if (decisions != null) {
             gatesTurns = !application.isRunning();
-            decisions.setTurnGate(gatesTurns ? () -> enqueueAttempt(timing.electionNanos()) : null);
+            decisions.setTurnGate(gatesTurns ? () -> admitTurn(decisions) : null);
+            queries.setGate(gatesTurns ? () -> admitQuery(decisions) : null);
         }
     }
 
-    private void attemptInBackground() {
-        var unused = enqueueAttempt(timing.electionNanos() / 2);
+    /**
+     * Holds the turns while a successor waits for the running tasks, so that only their outcomes are committed. Waiting
+     * requests take precedence over the tasks, but only after one held turn has recorded that the handover is no crash.
+     */
+    private CompletableFuture<Boolean> admitTurn(DecidingStateMachineRunner<?, ?> runner) {
+        long term = leadingTerm;
+        boolean interruptsTasks = heldTerm == term && (runner.hasWaitingCalls() || deferredQueryTerm == term);
+        return enqueueAttempt(timing.electionNanos(), interruptsTasks).thenApply(mayServe -> {
+            heldTerm = mayServe ? 0 : term;
+            return mayServe;
+        });
     }
 
-    private CompletableFuture<?> enqueueAttempt(long probeNanos) {
-        CompletableFuture<VoidResult> finished = new CompletableFuture<>();
-        var unused =
-                lastAttempt.getAndSet(finished).thenRun(() -> new Attempt(leadingTerm, probeNanos, finished).start());
+    /** Admits a query unless there is a successor. Queries probe concurrently, and leave the handover to a turn. */
+    private CompletableFuture<Boolean> admitQuery(DecidingStateMachineRunner<?, ?> runner) {
+        long term = leadingTerm;
+        LeaderTaskContext local = context.get();
+        if (local == null || term == 0) {
+            return CompletableFuture.completedFuture(false);
+        }
+        return candidates(local, term)
+                .thenCompose(voters -> RunningVoterFinder.find(local, voters, timing.electionNanos()))
+                .thenApply(successor -> {
+                    if (successor != RawNode.NONE) {
+                        deferredQueryTerm = term;
+                        runner.wake();
+                    }
+                    return successor == RawNode.NONE;
+                });
+    }
+
+    private void attemptInBackground() {
+        var unused = enqueueAttempt(timing.electionNanos() / 2, false);
+    }
+
+    /** The result is false if a successor is waiting for this member's tasks. */
+    private CompletableFuture<Boolean> enqueueAttempt(long probeNanos, boolean interruptsTasks) {
+        CompletableFuture<Boolean> finished = new CompletableFuture<>();
+        var unused = lastAttempt
+                .getAndSet(finished)
+                .thenRun(() -> new Attempt(leadingTerm, probeNanos, interruptsTasks, finished).start());
         return finished;
+    }
+
+    /** Returns the voters to probe. After a term's first attempt, omits unreachable ones, which would delay every request. */
+    private CompletableFuture<List<Long>> candidates(LeaderTaskContext local, long term) {
+        List<Long> voters = local.replica().membership().configuration().voters().stream()
+                .filter(voter -> voter != local.node().id() && !isBackingOff(voter))
+                .toList();
+        if (probedTerm != term) {
+            return CompletableFuture.completedFuture(voters);
+        }
+        CompletableFuture<List<Long>> reachable = new CompletableFuture<>();
+        Reply<NodeStatus> reply = ReplyCallbackFactory.of(
+                status -> reachable.complete(voters.stream()
+                        .filter(voter -> LeaderTaskContext.isReplicating(status, voter))
+                        .toList()),
+                failure -> reachable.complete(voters));
+        local.node().status(timing.nanoTime() + timing.electionNanos(), reply);
+        return reachable;
     }
 
     private boolean isBackingOff(long voter) {
@@ -134,11 +197,16 @@ final class RunningLeaderPreference implements ApplicationState.Listener {
     private final class Attempt {
         private final long term;
         private final long probeNanos;
-        private final CompletableFuture<VoidResult> finished;
+        private final boolean interruptsTasks;
+        private final CompletableFuture<Boolean> finished;
 
-        Attempt(long term, long probeNanos, CompletableFuture<VoidResult> finished) {
+        /** How much longer this attempt may wait for transfers that others have started. */
+        private long conflictNanos = 2 * timing.electionNanos();
+
+        Attempt(long term, long probeNanos, boolean interruptsTasks, CompletableFuture<Boolean> finished) {
             this.term = term;
             this.probeNanos = probeNanos;
+            this.interruptsTasks = interruptsTasks;
             this.finished = finished;
         }
 
@@ -152,34 +220,21 @@ final class RunningLeaderPreference implements ApplicationState.Listener {
                 finish();
                 return;
             }
-            List<Long> voters = local.replica().membership().configuration().voters().stream()
-                    .filter(voter -> voter != local.node().id() && !isBackingOff(voter))
-                    .toList();
-            if (probedTerm != term) {
-                probedTerm = term;
-                offer(local, voters);
-                return;
-            }
-            // Later attempts skip unreachable voters, whose probes would delay every turn.
-            Reply<NodeStatus> reply = ReplyCallbackFactory.of(
-                    status -> offer(
-                            local,
-                            voters.stream()
-                                    .filter(voter -> LeaderTaskContext.isReplicating(status, voter))
-                                    .toList()),
-                    failure -> finish());
-            local.node().status(timing.nanoTime() + probeNanos, reply);
+            var unused = candidates(local, term).thenAccept(voters -> offer(local, voters));
         }
 
         private void offer(LeaderTaskContext local, List<Long> voters) {
             var unused = RunningVoterFinder.find(local, voters, probeNanos).thenAccept(successor -> {
+                if (!voters.isEmpty()) {
+                    probedTerm = term;
+                }
                 if (successor == RawNode.NONE || !isNeeded()) {
                     finish();
-                } else if (local.finishTasks() || blocksCalls()) {
+                } else if (local.finishTasks() || interruptsTasks) {
                     transfer(local, successor, voters);
                 } else if (gatesTurns) {
                     // The tasks need turns to commit their outcomes. A later attempt hands over.
-                    finish();
+                    finish(false);
                 } else {
                     // Choose again afterward, because the successor may stop in the meantime.
                     local.afterTasks(
@@ -188,11 +243,6 @@ final class RunningLeaderPreference implements ApplicationState.Listener {
                             deadlineNanos -> offer(local, voters));
                 }
             });
-        }
-
-        /** Waiting calls take precedence over running tasks, which the successor can retry. */
-        private boolean blocksCalls() {
-            return gatesTurns && decisions != null && decisions.hasWaitingCalls();
         }
 
         private void transfer(LeaderTaskContext local, long successor, List<Long> voters) {
@@ -206,6 +256,12 @@ final class RunningLeaderPreference implements ApplicationState.Listener {
                         finish();
                     },
                     failure -> {
+                        if (failure.kind() == Failure.Kind.TRANSFERRING && conflictNanos > 0) {
+                            // Another transfer is in progress and may fail. The successor has not declined.
+                            conflictNanos -= timing.tickNanos();
+                            resources.timer.schedule(() -> offer(local, voters), timing.tickNanos());
+                            return;
+                        }
                         backOff(successor);
                         offer(
                                 local,
@@ -223,6 +279,10 @@ final class RunningLeaderPreference implements ApplicationState.Listener {
         }
 
         private void finish() {
+            finish(true);
+        }
+
+        private void finish(boolean mayServe) {
             if (application.isRunning() && needsRebalance.getAndSet(false) && context.get() != null) {
                 resources.worker.execute(() -> protocol.get().applicationStarted());
             }
@@ -234,7 +294,7 @@ final class RunningLeaderPreference implements ApplicationState.Listener {
                         },
                         timing.electionNanos());
             }
-            finished.complete(VoidResult.DONE);
+            finished.complete(mayServe);
         }
     }
 }

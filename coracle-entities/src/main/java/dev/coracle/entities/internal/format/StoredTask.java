@@ -106,7 +106,8 @@ public record StoredTask(
     }
 
     public StoredTask suspended(long nowMillis) {
-        String why = "at least " + unfinishedStarts + " leaders in a row stopped while it was running, so it may be crashing them";
+        String why = "at least " + unfinishedStarts
+                + " leaders in a row stopped while it was running, so it may be crashing them";
         return new StoredTask(
                 type,
                 input,

@@ -107,7 +107,7 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
     private volatile long readyTerm;
 
     private volatile long awaitsTasksUntilNanos;
-    private volatile @Nullable Supplier<CompletableFuture<?>> turnGate;
+    private volatile @Nullable Supplier<CompletableFuture<Boolean>> turnGate;
 
     public DecidingStateMachineRunner(
             DecidingStateMachine<C, R> machine,
@@ -223,9 +223,9 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
 
     /**
      * Makes each turn wait for the future that {@code gate} returns, and handle only the calls that arrived before it was
-     * requested. A null gate ends the waiting.
+     * requested. If the result is false, the turn is held and handles no calls. A null gate ends the waiting.
      */
-    public void setTurnGate(@Nullable Supplier<CompletableFuture<?>> gate) {
+    public void setTurnGate(@Nullable Supplier<CompletableFuture<Boolean>> gate) {
         turnGate = gate;
     }
 
@@ -286,15 +286,18 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
 
     private void turn() {
         long term = calls.term();
-        Supplier<CompletableFuture<?>> gate = turnGate;
+        Supplier<CompletableFuture<Boolean>> gate = turnGate;
         if (gate == null) {
-            turn(term, Integer.MAX_VALUE);
+            turn(term, Integer.MAX_VALUE, true);
             return;
         }
         int waitingCalls = calls.size();
-        Reply<Long> onApplier = ReplyCallbackFactory.of(index -> turn(term, waitingCalls), failure -> pause());
         var unused = gate.get()
-                .thenRun(() -> proposals.node().readAt(0, timing.requestDeadlineNanos(), onApplier))
+                .thenAccept(mayServe -> {
+                    Reply<Long> onApplier =
+                            ReplyCallbackFactory.of(index -> turn(term, waitingCalls, mayServe), failure -> pause());
+                    proposals.node().readAt(0, timing.requestDeadlineNanos(), onApplier);
+                })
                 .whenComplete((done, error) -> {
                     if (error != null) {
                         stop.accept(error);
@@ -302,13 +305,13 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
                 });
     }
 
-    private void turn(long term, int maxCalls) {
+    private void turn(long term, int maxCalls, boolean mayServe) {
         try {
             wanted = false;
             if (term != calls.term() || !isReady(term)) {
                 wanted = true;
                 rest();
-            } else if (!maybePropose(new Turn(term, maxCalls))) {
+            } else if (!maybePropose(new Turn(term, maxCalls, mayServe))) {
                 rest();
             }
         } catch (RuntimeException | Error e) {
@@ -381,11 +384,13 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
         /** The longest remaining timeout among the calls in this batch. */
         private long patienceNanos;
 
+        private final boolean mayServe;
         private int remainingCalls;
 
-        Turn(long term, int maxCalls) {
+        Turn(long term, int maxCalls, boolean mayServe) {
             this.term = term;
-            remainingCalls = maxCalls;
+            this.mayServe = mayServe;
+            remainingCalls = mayServe ? maxCalls : 0;
         }
 
         private PendingLeaderCallQueue.@Nullable Waiting<R> beginCall() {
@@ -442,7 +447,7 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
 
         @Override
         public boolean isHeld() {
-            return conditions.report.isCopyHeld() || !handovers.isEmpty();
+            return conditions.report.isCopyHeld() || !handovers.isEmpty() || !mayServe;
         }
 
         @Override
