@@ -147,7 +147,8 @@ public final class BackupScheduler {
 
     /** A backup from the future does not postpone the next one, because one of the clocks is wrong. */
     private boolean isDue() {
-        long ageMillis = newestTime == null ? Long.MAX_VALUE : clock.timeMillis() - newestTime.toEpochMilli();
+        Instant newest = newestTime;
+long ageMillis = newest == null ? Long.MAX_VALUE : clock.timeMillis() - newest.toEpochMilli();
         return ageMillis >= interval.toMillis() || ageMillis < -Math.min(interval.toMillis(), MAX_CLOCK_SKEW_MILLIS);
     }
 
