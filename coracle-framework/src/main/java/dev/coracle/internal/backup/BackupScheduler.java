@@ -148,7 +148,7 @@ public final class BackupScheduler {
     /** A backup from the future does not postpone the next one, because one of the clocks is wrong. */
     private boolean isDue() {
         Instant newest = newestTime;
-long ageMillis = newest == null ? Long.MAX_VALUE : clock.timeMillis() - newest.toEpochMilli();
+        long ageMillis = newest == null ? Long.MAX_VALUE : clock.timeMillis() - newest.toEpochMilli();
         return ageMillis >= interval.toMillis() || ageMillis < -Math.min(interval.toMillis(), MAX_CLOCK_SKEW_MILLIS);
     }
 

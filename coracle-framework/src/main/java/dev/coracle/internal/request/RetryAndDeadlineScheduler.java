@@ -1,6 +1,7 @@
 package dev.coracle.internal.request;
 
 import dev.coracle.World;
+import dev.coracle.internal.world.PooledWorker;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -22,6 +23,11 @@ public final class RetryAndDeadlineScheduler implements AutoCloseable {
 
     public RetryAndDeadlineScheduler(World.Worker worker) {
         this.worker = worker;
+    }
+
+    /** Schedules a task that may run early, to share a wake-up with other groups. */
+    public void scheduleWithin(Runnable task, long maxDelayNanos) {
+        schedule(task, PooledWorker.alignedDelay(worker, maxDelayNanos));
     }
 
     public void schedule(Runnable task, long delayNanos) {

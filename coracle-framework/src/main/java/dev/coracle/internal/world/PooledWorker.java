@@ -41,13 +41,13 @@ public final class PooledWorker implements World.Worker, Agent {
     }
 
     /**
-     * Schedules a task that may run early. A pooled worker runs it at the next multiple of {@code maxDelayNanos}, so
-     * that one wake-up serves the tasks of all groups.
+     * Returns the delay for a task that may run early. On a pooled worker, it ends at the next multiple of
+     * {@code maxDelayNanos}, so that one wake-up serves the tasks of all groups.
      */
-    public static void scheduleWithin(World.Worker worker, Runnable task, long maxDelayNanos) {
+    public static long alignedDelay(World.Worker worker, long maxDelayNanos) {
         long earlyNanos =
                 worker instanceof PooledWorker pooled ? Math.floorMod(pooled.clock.nanoTime(), maxDelayNanos) : 0;
-        worker.schedule(task, maxDelayNanos - earlyNanos);
+        return maxDelayNanos - earlyNanos;
     }
 
     @Override

@@ -51,7 +51,7 @@ class PooledWorkerFactoryTest {
         try (var pools = new SharedThreadPools("pooled", clock, gate::completeExceptionally);
                 World.Worker worker = PooledWorker.start(
                         pools, SharedThreadPools.Kind.RESERVED, "any", clock, gate::completeExceptionally)) {
-            PooledWorker.scheduleWithin(worker, () -> {}, hour);
+            worker.schedule(() -> {}, PooledWorker.alignedDelay(worker, hour));
             assertThat(((PooledWorker) worker).restNanos(clock.nanoTime())).isEqualTo(hour - 5);
         }
     }

@@ -150,7 +150,7 @@ public final class ClockSkewMonitor {
             begin();
         }
         handover.advance(vote);
-        later(this::poll, timing.electionNanos());
+        timer.scheduleWithin(unlessStopped(this::poll), timing.electionNanos());
     }
 
     private long pauseNanos(Round last) {
@@ -250,12 +250,14 @@ public final class ClockSkewMonitor {
     }
 
     private void later(Runnable task, long delayNanos) {
-        timer.schedule(
-                () -> {
-                    if (!node.hasStopped()) {
-                        task.run();
-                    }
-                },
-                delayNanos);
+        timer.schedule(unlessStopped(task), delayNanos);
+    }
+
+    private Runnable unlessStopped(Runnable task) {
+        return () -> {
+            if (!node.hasStopped()) {
+                task.run();
+            }
+        };
     }
 }

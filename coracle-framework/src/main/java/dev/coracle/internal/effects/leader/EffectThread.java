@@ -34,7 +34,7 @@ public final class EffectThread implements AutoCloseable {
     /** Schedules a task that may run early, to share a wake-up with other groups. */
     synchronized void scheduleWithin(Runnable task, long maxDelayNanos) {
         if (!closed) {
-            PooledWorker.scheduleWithin(worker(), task, maxDelayNanos);
+            schedule(task, PooledWorker.alignedDelay(worker(), maxDelayNanos));
         }
     }
 

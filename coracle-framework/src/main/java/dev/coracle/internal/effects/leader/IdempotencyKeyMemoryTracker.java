@@ -25,7 +25,7 @@ public final class IdempotencyKeyMemoryTracker {
      */
     public void wake() {
         if (!scheduled.get() && limits.chargesKeys() && scheduled.compareAndSet(false, true)) {
-            worker.schedule(this::update, timing.electionNanos());
+            worker.scheduleWithin(this::update, timing.electionNanos());
         }
     }
 
