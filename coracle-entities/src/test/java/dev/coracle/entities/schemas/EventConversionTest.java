@@ -19,6 +19,7 @@ import dev.coracle.entities.schemas.AccountVersions.Limited;
 import dev.coracle.entities.schemas.AccountVersions.Named;
 import dev.coracle.entities.schemas.AccountVersions.Reordered;
 import dev.coracle.entities.schemas.AccountVersions.Wide;
+import dev.coracle.entities.schemas.SchemaRevisionTest.Second;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +28,8 @@ import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Publishes events with another version than the one that emitted them. Each host has an empty directory. */
 class EventConversionTest {
@@ -188,6 +191,33 @@ class EventConversionTest {
         assertThatThrownBy(() -> published(topic(Cents.Account.class))).hasMessageContaining("without a schema");
         deploy(Euros.BARE, 10);
         assertThat(published(topic(Euros.Account.class))).containsExactly(new Euros.Account(5));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anEventWithoutASchemaIsNotReadAsALaterRevision(boolean startsWithoutPublishers) {
+        shard.deploy(Wide.BARE).of("a").call(new Wide.Put(new Wide.Account(5))).join();
+        shard.level = 10;
+        if (startsWithoutPublishers) {
+            shard.deploy(Second.TYPE);
+        }
+        deploy(Second.TYPE, 10).call(new Second.Put(new Second.Account(7))).join();
+        assertThatThrownBy(() -> published(topic(Second.Account.class))).hasMessageContaining("without a schema");
+        deploy(Wide.BARE, 10);
+        deploy(Second.TYPE, 10);
+        assertThat(published(topic(Second.Account.class)))
+                .containsExactly(new Second.Account(500), new Second.Account(7));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {9, 10})
+    void anEventKeepsItsRevisionAlthoughItsLeaderHadNoPublisher(int laterLevel) {
+        shard.deploy(Second.BARE)
+                .of("a")
+                .call(new Second.Put(new Second.Account(7)))
+                .join();
+        deploy(Second.TYPE, laterLevel);
+        assertThat(published(topic(Second.Account.class))).containsExactly(new Second.Account(7));
     }
 
     @Test

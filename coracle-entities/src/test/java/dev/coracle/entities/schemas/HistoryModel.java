@@ -266,15 +266,6 @@ final class HistoryModel {
                                                 .equals(version(later, part).layout()))));
     }
 
-    /** Returns true if a drop follows two functions without revisions, which schemas list with the same signature. */
-    boolean dropsAfterEqualSignatures() {
-        return Stream.of(Part.values())
-                .anyMatch(part -> version(latest(), part).change == Change.DROP
-                        && IntStream.range(1, latest())
-                                .anyMatch(release -> version(release, part).change == Change.FUNCTION_KEEPING_NAMES
-                                        && hasFunction(part, release, Math.min(latest(), revisedFrom - 1))));
-    }
-
     boolean hasFunction(Part part, int from, int to) {
         return IntStream.rangeClosed(from + 1, to)
                 .anyMatch(release -> version(release, part).change.isFunction());

@@ -121,8 +121,7 @@ final class HistoryRun {
         boolean passesBuild = passesBuild(next);
         String refusal = tryDeploy(shard, next);
         require(refusal.isEmpty() || !passesBuild || !usesSchemaFile, "checkSchema has missed: " + refusal);
-        boolean isAmbiguous = model.repeatsLayout(oldestDeclared)
-                || (model.dropsAfterEqualSignatures() && refusal.contains("is not determined"));
+        boolean isAmbiguous = model.repeatsLayout(oldestDeclared);
         require(
                 !isDeclared || isAmbiguous || (refusal.isEmpty() && passesBuild),
                 "a declared change is refused: " + refusal);

@@ -12,6 +12,7 @@ import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.schemas.AccountVersions.Cents;
 import dev.coracle.entities.schemas.AccountVersions.Euros;
 import dev.coracle.entities.schemas.AccountVersions.Fetch;
+import dev.coracle.entities.schemas.AccountVersions.Named;
 import dev.coracle.entities.schemas.AccountVersions.Small;
 import dev.coracle.entities.schemas.AccountVersions.Store;
 import dev.coracle.entities.schemas.AccountVersions.Wide;
@@ -37,6 +38,30 @@ class SchemaRevisionTest {
 
         EntityType<Account> BARE = EntityType.of("accounts", Account.class, Request.class);
         EntityType<Account> TYPE = BARE.migrate(Wide.Account.class, old -> new Account(old.amount() * 100));
+    }
+
+    /** Has another field than {@link Second}, but the same revision. */
+    interface Extended {
+        @SchemaRevision(2)
+        record Account(long amount, int limit) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        EntityType<Account> BARE = EntityType.of("accounts", Account.class, Request.class);
+    }
+
+    interface Third {
+        @SchemaRevision(3)
+        record Account(long amount, int limit) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        EntityType<Account> TYPE = EntityType.of("accounts", Account.class, Request.class)
+                .migrate(Second.Account.class, old -> new Account(old.amount(), 1000));
     }
 
     private final RedeployableShard shard = new RedeployableShard();
@@ -113,6 +138,76 @@ class SchemaRevisionTest {
         assertThat(shard.tryDeploy(back)).contains("each later version in turn");
         shard.deploy(Cents.TYPE);
         assertThat(shard.deploy(back).of("a").find().join()).contains(new Euros.Account(10));
+    }
+
+    @Test
+    void aSecondFunctionIsRefusedUntilTheRevisionIsIncreased(@TempDir Path folder) {
+        var forgetful = Extended.BARE.migrate(Wide.Account.class, old -> new Extended.Account(old.amount(), 1000));
+        shard.deploy(Second.BARE)
+                .of("a")
+                .call(new Second.Put(new Second.Account(500)))
+                .join();
+        assertThat(shard.tryDeploy(forgetful)).contains("@SchemaRevision(3)");
+        assertThat(shard.deploy(Third.TYPE).of("a").find().join()).contains(new Third.Account(500, 1000));
+        Path file = folder.resolve("accounts.schema");
+        TestEntities.checkSchema(Second.BARE, file);
+        assertThatThrownBy(() -> TestEntities.checkSchema(forgetful, file)).hasMessageContaining("@SchemaRevision(3)");
+    }
+
+    @Test
+    void aSecondFunctionThatKeepsTheFieldsNeedsANewRevisionToo() {
+        shard.deploy(Second.BARE.migrate(Euros.Account.class, old -> new Second.Account(old.euros())));
+        var forgetful =
+                Second.TYPE.migrate(Euros.Account.class, Wide.Account.class, old -> new Wide.Account(old.euros()));
+        assertThat(shard.tryDeploy(forgetful)).contains("@SchemaRevision(3)");
+    }
+
+    @Test
+    void aFieldIsAddedWithoutANewRevision() {
+        storeFirstRevision();
+        shard.deploy(Second.TYPE)
+                .of("b")
+                .call(new Second.Put(new Second.Account(7)))
+                .join();
+        var accounts = shard.deploy(
+                Extended.BARE.migrate(Wide.Account.class, old -> new Extended.Account(old.amount() * 100, 0)));
+        assertThat(accounts.of("a").find().join()).contains(new Extended.Account(500, 0));
+        assertThat(accounts.of("b").find().join()).contains(new Extended.Account(7, 0));
+    }
+
+    @Test
+    void aNewRevisionResolvesFunctionsThatReturnToALayout() {
+        storeFirstRevision();
+        shard.deploy(Small.BARE.migrate(Wide.Account.class, old -> new Small.Account((int) old.amount() * 2)))
+                .of("b")
+                .call(new Small.Put(new Small.Account(7)))
+                .join();
+        record Former(long amount) {}
+        var cycle =
+                Wide.TYPE.migrate(Former.class, Small.Account.class, old -> new Small.Account((int) old.amount * 2));
+        assertThat(shard.tryDeploy(cycle)).contains("higher @SchemaRevision");
+        var accounts = shard.deploy(Second.BARE
+                .migrate(Former.class, Small.Account.class, old -> new Small.Account((int) old.amount * 2))
+                .migrate(Small.Account.class, old -> new Second.Account(old.amount() * 100L)));
+        assertThat(accounts.of("a").find().join()).contains(new Second.Account(1000));
+        assertThat(accounts.of("b").find().join()).contains(new Second.Account(700));
+    }
+
+    @Test
+    void withoutRevisionsAFieldIsDroppedAfterTwoFunctionsWithOneSignature() {
+        record V1(int cents, int code) {}
+        record V2(long cents, int code) {}
+        shard.deploy(Named.BARE
+                        .migrate(V1.class, V2.class, old -> new V2(old.cents * 100L, old.code))
+                        .migrate(V2.class, old -> new Named.Account("n" + old.code, old.cents + 1)))
+                .of("a")
+                .call(new Named.Put(new Named.Account("Ann", 5)))
+                .join();
+        var dropping = Cents.BARE
+                .migrate(V1.class, V2.class, old -> new V2(old.cents * 100L, old.code))
+                .migrate(V2.class, old -> new Cents.Account(old.cents + 1))
+                .droppedField(Cents.Account.class, "name");
+        assertThat(shard.deploy(dropping).of("a").find().join()).contains(new Cents.Account(5));
     }
 
     @Test

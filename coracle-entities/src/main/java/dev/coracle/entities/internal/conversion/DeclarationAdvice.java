@@ -30,6 +30,15 @@ final class DeclarationAdvice {
                         + directFunction(from, to);
     }
 
+    static String forgottenRevision(SchemaTypeNode input, SchemaTypeNode to) {
+        return "The function from " + input.name
+                + " would not convert the stored values that have its fields, because they"
+                + " already have revision " + to.revision + ". " + nextRevision(to) + ", and " + input.name
+                + " with @SchemaRevision(" + to.revision + "). If that function is only for revision " + input.revision
+                + ", leave " + input.name + " as it is, and add a function from a copy that has revision "
+                + to.revision;
+    }
+
     static String cycle(SchemaTypeNode from) {
         return "It is not determined whether " + from.describe() + " was written before or after the functions that"
                 + " lead back to its fields. If they are new, give each result a higher @SchemaRevision. Otherwise deploy"

@@ -46,8 +46,9 @@ final class MigrationInference {
      * Selects the recorded function, or else one whose input is a copy of the type, or else the earliest that fits.
      *
      * @param isRecorded tests whether the shard has recorded a function as the first one for the written type
+     * @param isUpToDate whether the shard's history shows that no function has been added since the type was written
      */
-    Selection select(Predicate<ValueMigration> isRecorded) {
+    Selection select(Predicate<ValueMigration> isRecorded, boolean isUpToDate) {
         if (paths.isEmpty() || from.kind.equals("Void")) {
             return Selection.NONE;
         }
@@ -63,10 +64,10 @@ final class MigrationInference {
         if (!exact.isEmpty()) {
             return new Selection(exact.get(0), true);
         }
-        return recorded.isEmpty() ? withoutExactInput(fitting) : earliestOf(recorded, true);
+        return recorded.isEmpty() ? withoutExactInput(fitting, isUpToDate) : earliestOf(recorded, true);
     }
 
-    private Selection withoutExactInput(List<List<ValueMigration>> fitting) {
+    private Selection withoutExactInput(List<List<ValueMigration>> fitting, boolean isUpToDate) {
         boolean listsAllFunctions =
                 !to.hasFunctionUnknownTo(from) && from.migratedFrom.size() >= to.migratedFrom.size();
         if (from.hasFunctions() && listsAllFunctions && from.isDescribedBy(to, to)) {
@@ -78,9 +79,13 @@ final class MigrationInference {
             // The function is meant for this type, but a nested class lacks a declaration.
             return new Selection(copies.get(0), false);
         }
-        List<List<ValueMigration>> ambiguous = filter(fitting, path -> mayLieBetween(path.get(0)));
+        List<List<ValueMigration>> open = filter(
+                fitting,
+                path -> path.stream()
+                        .noneMatch(function -> mayLieBetween(function) && (isUpToDate || hasRemovedField(function))));
+        List<List<ValueMigration>> ambiguous = filter(open, path -> mayLieBetween(path.get(0)));
         return ambiguous.isEmpty()
-                ? earliestOf(filter(fitting, this::mayStillNeed), false)
+                ? earliestOf(filter(open, this::mayStillNeed), false)
                 : new Selection(ambiguous.get(0), false);
     }
 
@@ -220,6 +225,15 @@ final class MigrationInference {
                 && sharesSignature(List.of(migration))
                 && !migration.input().fieldNames().containsAll(from.fieldNames())
                 && fits.test(from, migration.input());
+    }
+
+    /** Returns true if the written type has lost a field of a listed input, and only the function explains that. */
+    private boolean hasRemovedField(ValueMigration function) {
+        return from.fieldNames().stream().noneMatch(function.source().type::hadField)
+                && function.input().fields.stream()
+                        .anyMatch(field -> !from.hadField(field.name())
+                                && from.fields.stream().noneMatch(field::matches)
+                                && function.target().type.field(field.name()) == null);
     }
 
     private SchemaTypeNode startOf(List<ValueMigration> path) {

@@ -1,6 +1,7 @@
 package dev.coracle.entities.internal.conversion;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -59,6 +60,22 @@ final class MigrationSelector {
                 .findFirst()
                 .map(path -> new Selection(path, true))
                 .orElse(new Selection(fitting.get(0), false));
+    }
+
+    /**
+     * Returns true if a function is new to the writer and takes the written fields, although the revision is unchanged.
+     * If nothing else has changed, the application has only restored a deleted function.
+     */
+    boolean lacksNewRevision(ValueMigration function) {
+        if (from.revision != to.revision || !function.produces(to)) {
+            return false;
+        }
+        List<String> signature = from.signature();
+        return ValueMigration.layoutOf(function.input()).equals(ValueMigration.layoutOf(from))
+                && Collections.frequency(to.migratedFrom, signature)
+                        > Collections.frequency(from.migratedFrom, signature)
+                && (from.hasFunctionUnknownTo(to)
+                        || !ValueMigration.layoutOf(from).equals(ValueMigration.layoutOf(to)));
     }
 
     /**

@@ -74,6 +74,9 @@ public final class SchemaToSchemaValueConverter {
     /** One message per type that may precede functions which have led back to its fields, and which are not applied. */
     public final Set<String> skippedCycles = new LinkedHashSet<>();
 
+    /** One message per function that seems to be meant for a written type, but is not applied because of its revision. */
+    public final Set<String> forgottenRevisions = new LinkedHashSet<>();
+
     /** The functions that this conversion applies, in the form of {@link ConversionFacts#functions}. */
     public final Map<String, String> functions = new TreeMap<>();
 
@@ -238,6 +241,9 @@ public final class SchemaToSchemaValueConverter {
         if (selector.needsInference()) {
             return inferredStep(from, to, owner, place);
         }
+        migrations.stream()
+                .filter(selector::lacksNewRevision)
+                .forEach(function -> forgottenRevisions.add(DeclarationAdvice.forgottenRevision(function.input(), to)));
         Selection selection = selector.select(
                 function -> fits(from, function.input(), Mode.DECLARED_ONLY) || isRecordedFor(from, function));
         if (!selection.isDetermined()) {
@@ -258,7 +264,9 @@ public final class SchemaToSchemaValueConverter {
 
     private Step inferredStep(SchemaTypeNode from, SchemaTypeNode to, @Nullable SchemaTypeNode owner, String place) {
         MigrationInference inference = inference(from, to);
-        Selection selection = inference.select(migration -> isRecordedFor(from, migration));
+        Selection selection = inference.select(
+                migration -> isRecordedFor(from, migration),
+                ConversionFacts.NO_FUNCTION.equals(facts.functions().get(from.name)));
         if (!selection.isDetermined()) {
             return undetermined(from, to, selection);
         }

@@ -28,14 +28,18 @@ public record ValueMigration(
     }
 
     static String keyOf(SchemaTypeNode input) {
-        if (input.isRevised()) {
-            return "@" + input.revision;
-        }
-        String fields = input.fields.stream()
-                .map(field -> field.name() + ":" + outline(field.type()))
-                .sorted()
-                .collect(Collectors.joining(","));
-        return Long.toHexString(ValueSchema.hash((outline(input) + fields).getBytes(StandardCharsets.UTF_8)));
+        return input.isRevised()
+                ? "@" + input.revision
+                : Long.toHexString(ValueSchema.hash(layoutOf(input).getBytes(StandardCharsets.UTF_8)));
+    }
+
+    /** Describes a type's fields, without their order and the contents of nested classes. */
+    static String layoutOf(SchemaTypeNode type) {
+        return outline(type)
+                + type.fields.stream()
+                        .map(field -> field.name() + ":" + outline(field.type()))
+                        .sorted()
+                        .collect(Collectors.joining(","));
     }
 
     static String outline(SchemaTypeNode type) {

@@ -35,10 +35,14 @@ public final class ValueSchema {
     /** Converts between encoded values and a generic form that needs none of the application's classes. */
     public final Codec<@Nullable Object> values;
 
+    /** Whether the type, or a type that is nested in it, has a higher revision than the first. */
+    public final boolean hasRevisions;
+
     private ValueSchema(byte[] bytes, SchemaTypeNode type) {
         this.bytes = bytes;
         this.type = type;
         id = hash(bytes);
+        hasRevisions = type.reachableTypes().stream().anyMatch(SchemaTypeNode::isRevised);
         shape = SchemaSerializer.encodeShape(type);
         values = Codec.ofShape(shape);
     }

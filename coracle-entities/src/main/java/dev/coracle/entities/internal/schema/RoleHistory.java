@@ -111,6 +111,11 @@ final class RoleHistory {
         Map<String, String> functions = new HashMap<>();
         if (entry.isLive() && previous != null) {
             if (notes.generation <= new SchemaNotes(previous.notes()).generation) {
+                if (notes.generation > 0 && !isPrevious(entry)) {
+                    schemas.apply(entry).type.reachableTypes().stream()
+                            .filter(SchemaTypeNode::hasFunctions)
+                            .forEach(type -> functions.put(type.name, ConversionFacts.NO_FUNCTION));
+                }
                 functions.putAll(newFunctions);
                 functions.keySet().removeAll(entry.declarations());
             }

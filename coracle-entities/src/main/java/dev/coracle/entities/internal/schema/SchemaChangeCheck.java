@@ -96,6 +96,7 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
             if (Objects.requireNonNull(recorded.historyOf(entry.role())).isPrevious(entry)) {
                 // The other schemas are compared with the previous one.
                 problems.addAll(conversion.skippedCycles);
+                problems.addAll(conversion.forgottenRevisions);
             }
             if (table != null && sharesFunction(entry, conversion)) {
                 SchemaTypeNode current = Objects.requireNonNull(recorded.codecOf(entry.role())).schema.type;

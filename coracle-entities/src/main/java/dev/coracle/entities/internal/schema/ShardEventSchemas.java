@@ -47,17 +47,26 @@ public final class ShardEventSchemas {
 
         /**
          * Returns the ID of the schema of a topic's untagged events, or 0 if it is unknown. Events from before the history
-         * have the running version's schema, unless the stored values show that this version has changed it.
+         * have the running version's schema, unless it has a revision, or the stored values show that it has changed.
          */
         long untaggedId(String topic, VersionedCodec codec) {
             Long id = history.untagged().get(topic);
             if (id != null) {
                 return id;
             }
+            if (codec.schema.hasRevisions) {
+                return 0;
+            }
             boolean isUnchanged = history.topics().containsKey(topic)
-                    ? history.unrecordedVersion() == values.own.id
+                    ? history.unrecordedVersion() == values.own.id || isRollbackFromRevisions(topic)
                     : !values.addsFunctionFor(codec.schema) && !values.movesFieldsOf(codec.schema);
             return isUnchanged ? ownId(topic, codec) : 0;
+        }
+
+        private boolean isRollbackFromRevisions(String topic) {
+            return values.history.versions().contains(values.own.id)
+                    && history.topics().getOrDefault(topic, List.of()).stream()
+                            .allMatch(entry -> Objects.requireNonNull(schemas.get(entry.schemaId())).hasRevisions);
         }
 
         /** Returns a schema for both the stored untagged events and the running version's, or null if there is none. */
@@ -193,9 +202,13 @@ public final class ShardEventSchemas {
 
     /** Returns the stored form of an encoded event. */
     public byte[] tag(Topic<?> topic, byte[] event) {
-        VersionedCodec codec = usesTags && event.length > 0 ? own.eventsOf(topic) : null;
+        VersionedCodec codec = isOnHost && event.length > 0 ? own.eventsOf(topic) : null;
         if (codec == null) {
             return event;
+        }
+        if (!usesTags) {
+            // An event without a recorded schema would count as the first revision.
+            return codec.schema.hasRevisions && !topics.containsKey(topic.name()) ? codec.schema.inline(event) : event;
         }
         if (Math.max(topics.size(), stored.history.topics().size()) < MAX_TOPICS_WITHOUT_PUBLISHER
                 && topics.putIfAbsent(topic.name(), codec) == null) {

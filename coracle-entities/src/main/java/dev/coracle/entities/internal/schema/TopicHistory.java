@@ -88,6 +88,7 @@ final class TopicHistory {
         SchemaToSchemaValueConverter conversion =
                 entry == null ? codec.conversionFrom(writer, Mode.STRICT) : history.conversionOf(entry);
         ShardValueReader.refuse(entry == null ? conversion.possiblyNewer : check.refusalsOf(entry));
+        ShardValueReader.refuse(conversion.forgottenRevisions);
         return conversion;
     }
 
