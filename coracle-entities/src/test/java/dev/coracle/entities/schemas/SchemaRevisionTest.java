@@ -64,6 +64,17 @@ class SchemaRevisionTest {
                 .migrate(Second.Account.class, old -> new Account(old.amount(), 1000));
     }
 
+    interface RevisedCommand {
+        sealed interface Request {}
+
+        @SchemaRevision(2)
+        record Put(Wide.Account value) implements Request, Store<Wide.Account> {}
+
+        record Get() implements Request, Fetch<Wide.Account> {}
+
+        EntityType<Wide.Account> BARE = EntityType.of("accounts", Wide.Account.class, Request.class);
+    }
+
     private final RedeployableShard shard = new RedeployableShard();
 
     private void storeFirstRevision() {
@@ -143,7 +154,7 @@ class SchemaRevisionTest {
     @Test
     void aSecondFunctionIsRefusedUntilTheRevisionIsIncreased(@TempDir Path folder) {
         var forgetful = Extended.BARE.migrate(Wide.Account.class, old -> new Extended.Account(old.amount(), 1000));
-        shard.deploy(Second.BARE)
+        shard.deploy(Second.BARE.migrate(Small.Account.class, old -> new Second.Account(old.amount() * 100L)))
                 .of("a")
                 .call(new Second.Put(new Second.Account(500)))
                 .join();
@@ -208,6 +219,37 @@ class SchemaRevisionTest {
                 .migrate(V2.class, old -> new Cents.Account(old.cents + 1))
                 .droppedField(Cents.Account.class, "name");
         assertThat(shard.deploy(dropping).of("a").find().join()).contains(new Cents.Account(5));
+    }
+
+    @Test
+    void aCommandIsConvertedByItsOwnRevision() {
+        record PutV1(Wide.Account value) {}
+        var revised = RevisedCommand.BARE.migrate(
+                PutV1.class,
+                RevisedCommand.Put.class,
+                old -> new RevisedCommand.Put(new Wide.Account(old.value.amount() * 100)));
+        var older = shard.deploy(Wide.BARE).of("a");
+        var newer = shard.caller(revised).of("a");
+        assertThatThrownBy(() ->
+                        newer.call(new RevisedCommand.Put(new Wide.Account(7))).join())
+                .hasMessageContaining("to revision 2");
+        assertThat(shard.tryDeploy(RevisedCommand.BARE)).contains("from revision 1 to 2");
+        shard.deploy(revised);
+        older.call(new Wide.Put(new Wide.Account(5))).join();
+        assertThat(newer.find().join()).contains(new Wide.Account(500));
+    }
+
+    @Test
+    void withoutRevisionsAFunctionFollowsOneThatWasUndone() {
+        shard.deploy(Cents.TYPE)
+                .of("a")
+                .call(new Cents.Put(new Cents.Account(500)))
+                .join();
+        shard.deploy(Euros.BARE.migrate(Cents.Account.class, old -> new Euros.Account(old.cents() / 100)));
+        var third = Wide.BARE
+                .migrate(Cents.Account.class, Euros.Account.class, old -> new Euros.Account(old.cents() / 100))
+                .migrate(Euros.Account.class, old -> new Wide.Account(old.euros() + 1));
+        assertThat(shard.deploy(third).of("a").find().join()).contains(new Wide.Account(6));
     }
 
     @Test

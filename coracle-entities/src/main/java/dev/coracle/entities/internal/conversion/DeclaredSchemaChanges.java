@@ -117,6 +117,10 @@ public record DeclaredSchemaChanges(
                 .with(type -> {
                     if (!source.isScalar() && type.name.equals(target.name) && type.hasSameStructure(target)) {
                         type.migratedFrom.add(source.signature());
+                        if (type.isRevised()) {
+                            // A signature does not tell int from long.
+                            type.migratedFrom.add(List.of(ValueMigration.layoutOf(source)));
+                        }
                     }
                 });
     }

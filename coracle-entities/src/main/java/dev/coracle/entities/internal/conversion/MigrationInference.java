@@ -15,6 +15,7 @@ import java.util.function.Predicate;
 final class MigrationInference {
     private final SchemaTypeNode from;
     private final SchemaTypeNode to;
+    private final List<ValueMigration> migrations;
     private final BiPredicate<SchemaTypeNode, SchemaTypeNode> fits;
 
     /** The paths that consist of functions which the value may still need, shortest first. */
@@ -32,6 +33,7 @@ final class MigrationInference {
             BiPredicate<SchemaTypeNode, SchemaTypeNode> fits) {
         this.from = from;
         this.to = to;
+        this.migrations = migrations;
         this.fits = fits;
         // A value that lists a function has passed the earlier ones, unless they have the same signature.
         paths = MigrationSelector.pathsBetween(
@@ -49,11 +51,17 @@ final class MigrationInference {
      * @param isUpToDate whether the shard's history shows that no function has been added since the type was written
      */
     Selection select(Predicate<ValueMigration> isRecorded, boolean isUpToDate) {
-        if (paths.isEmpty() || from.kind.equals("Void")) {
+        if (from.kind.equals("Void")) {
             return Selection.NONE;
         }
         List<List<ValueMigration>> recorded = filter(paths, path -> isRecorded.test(path.get(0)));
-        if (recorded.isEmpty() && from.hasSameStructure(to)) {
+        if (recorded.isEmpty() && from.hasFunctions()) {
+            // If the recorded function returns to an earlier layout, the next one looks as if the value had passed it.
+            recorded = filter(
+                    MigrationSelector.pathsBetween(from, to, migrations, (function, rest) -> true),
+                    path -> !hasPassed(path.get(0)) && isRecorded.test(path.get(0)));
+        }
+        if (recorded.isEmpty() && (paths.isEmpty() || from.hasSameStructure(to))) {
             return Selection.NONE;
         }
         List<List<ValueMigration>> fitting = recorded.isEmpty() ? fittingPaths() : recorded;

@@ -1,7 +1,6 @@
 package dev.coracle.entities.internal.conversion;
 
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -70,12 +69,10 @@ final class MigrationSelector {
         if (from.revision != to.revision || !function.produces(to)) {
             return false;
         }
-        List<String> signature = from.signature();
-        return ValueMigration.layoutOf(function.input()).equals(ValueMigration.layoutOf(from))
-                && Collections.frequency(to.migratedFrom, signature)
-                        > Collections.frequency(from.migratedFrom, signature)
-                && (from.hasFunctionUnknownTo(to)
-                        || !ValueMigration.layoutOf(from).equals(ValueMigration.layoutOf(to)));
+        String layout = ValueMigration.layoutOf(from);
+        return layout.equals(ValueMigration.layoutOf(function.input()))
+                && !from.migratedFrom.contains(List.of(layout))
+                && (from.hasFunctionUnknownTo(to) || !layout.equals(ValueMigration.layoutOf(to)));
     }
 
     /**

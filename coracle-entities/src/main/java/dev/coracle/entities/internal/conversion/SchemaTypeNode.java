@@ -58,7 +58,7 @@ public final class SchemaTypeNode {
 
     /**
      * The older types whose stored values the application converts to this type. Each is identified by its
-     * {@linkplain #signature field names and types}.
+     * {@linkplain #signature field names and types}. A type with a revision also lists a hash of each one's layout.
      */
     final List<List<String>> migratedFrom = new ArrayList<>();
 

@@ -28,18 +28,16 @@ public record ValueMigration(
     }
 
     static String keyOf(SchemaTypeNode input) {
-        return input.isRevised()
-                ? "@" + input.revision
-                : Long.toHexString(ValueSchema.hash(layoutOf(input).getBytes(StandardCharsets.UTF_8)));
+        return input.isRevised() ? "@" + input.revision : layoutOf(input);
     }
 
-    /** Describes a type's fields, without their order and the contents of nested classes. */
+    /** Returns a hash of a type's fields, which ignores their order and the contents of nested classes. */
     static String layoutOf(SchemaTypeNode type) {
-        return outline(type)
-                + type.fields.stream()
-                        .map(field -> field.name() + ":" + outline(field.type()))
-                        .sorted()
-                        .collect(Collectors.joining(","));
+        String fields = type.fields.stream()
+                .map(field -> field.name() + ":" + outline(field.type()))
+                .sorted()
+                .collect(Collectors.joining(","));
+        return Long.toHexString(ValueSchema.hash((outline(type) + fields).getBytes(StandardCharsets.UTF_8)));
     }
 
     static String outline(SchemaTypeNode type) {

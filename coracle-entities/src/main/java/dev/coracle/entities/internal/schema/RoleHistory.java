@@ -120,6 +120,9 @@ final class RoleHistory {
                 functions.keySet().removeAll(entry.declarations());
             }
             functions.putAll(notes.functions);
+        } else {
+            functions.putAll(notes.functions);
+            functions.keySet().retainAll(entry.declarations());
         }
         // A version's functions are only for the schemas that existed when that version first led the shard.
         // Removing a subtype starts no generation, because a value's own name shows whether it needs that function.
