@@ -87,10 +87,14 @@ public final class HistoryRelease {
 
     /** Creates the latest release. Its change of the class {@code forgotten} is undeclared, unless that is null. */
     HistoryRelease(HistoryModel model, Style style, int oldest, Part forgotten) {
+        this(model, style, model.latest(), oldest, forgotten);
+    }
+
+    HistoryRelease(HistoryModel model, Style style, int number, int oldest, Part forgotten) {
         this.model = model;
         this.style = style;
         this.oldest = oldest;
-        number = model.latest();
+        this.number = number;
         suffix = model.suffixes.get(number);
         for (Part part : Part.values()) {
             IntStream.rangeClosed(oldest, number).forEach(release -> addClass(part, release));

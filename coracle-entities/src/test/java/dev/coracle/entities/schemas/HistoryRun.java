@@ -126,6 +126,9 @@ final class HistoryRun {
                 !isDeclared || isAmbiguous || (refusal.isEmpty() && passesBuild),
                 "a declared change is refused: " + refusal);
         if (!refusal.isEmpty() || (isDeclared && !passesBuild)) {
+            if (!hasMistake && !refusal.isEmpty() && !model.reusesName(oldest)) {
+                followAdvice(refusal);
+            }
             return false;
         }
         current = next;
@@ -151,6 +154,24 @@ final class HistoryRun {
             call(retired, next);
         }
         return isDeclared;
+    }
+
+    /** Checks that an ambiguous release is accepted once the earlier declarations are retired, unless it needs a revision. */
+    private void followAdvice(String refusal) {
+        if (refusal.contains("higher @SchemaRevision")) {
+            return;
+        }
+        require(refusal.contains("`coracle entities migrate`"), "a refusal has no remedy: " + refusal);
+        HistoryRelease previous = deployed.get(deployed.size() - 1);
+        oldest = previous.number;
+        for (HistoryRelease release : List.of(previous, new HistoryRelease(model, style, oldest, oldest, null))) {
+            require(tryDeploy(shard, release).isEmpty(), "declarations cannot be deleted");
+            current = release;
+            rewriteValues();
+        }
+        current = new HistoryRelease(model, style, oldest, null);
+        require(tryDeploy(shard, current).isEmpty(), "the advice does not help: " + refusal);
+        readAll(current);
     }
 
     /** Returns true if two releases have identical schemas, although their values mean different things. */
@@ -316,13 +337,17 @@ final class HistoryRun {
         require(count == 2 * states.size(), "a timer or task is missing");
     }
 
-    private void migrate() throws IOException {
+    private void rewriteValues() {
         trace.add("migrate");
         shard.advance(Duration.ofDays(2));
         results.clear();
         oldestDeclared = current.oldest;
         require(shard.admin().migrate(progress -> {}).join().declarationsCanBeDeleted(), "the migration has failed");
         states.replaceAll((key, value) -> new Value(current.number, expected(value, current.number, false)));
+    }
+
+    private void migrate() throws IOException {
+        rewriteValues();
         if (random.nextInt(4) > 0) {
             oldest = current.number;
             if (usesSchemaFile) {
@@ -387,7 +412,8 @@ final class HistoryRun {
                         "an import is refused: " + e);
                 return;
             }
-            if (refusal.isEmpty()) {
+            // The manual lists this limit. Another history has the same copy and declarations, but other values.
+            if (refusal.isEmpty() && !model.hasUndetectableCycle(copy.release.number, style == Style.DIRECT)) {
                 copy.states.forEach((key, value) -> compare(
                         "a copy",
                         value,

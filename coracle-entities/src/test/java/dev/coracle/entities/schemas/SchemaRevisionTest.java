@@ -12,6 +12,7 @@ import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.schemas.AccountVersions.Cents;
 import dev.coracle.entities.schemas.AccountVersions.Euros;
 import dev.coracle.entities.schemas.AccountVersions.Fetch;
+import dev.coracle.entities.schemas.AccountVersions.Limited;
 import dev.coracle.entities.schemas.AccountVersions.Named;
 import dev.coracle.entities.schemas.AccountVersions.Small;
 import dev.coracle.entities.schemas.AccountVersions.Store;
@@ -250,6 +251,15 @@ class SchemaRevisionTest {
                 .migrate(Cents.Account.class, Euros.Account.class, old -> new Euros.Account(old.cents() / 100))
                 .migrate(Euros.Account.class, old -> new Wide.Account(old.euros() + 1));
         assertThat(shard.deploy(third).of("a").find().join()).contains(new Wide.Account(6));
+    }
+
+    @Test
+    void withoutRevisionsABackupMayPrecedeAFunctionThatRemovesAnAddedField() {
+        storeFirstRevision();
+        var later = Cents.BARE
+                .migrate(Limited.Account.class, Wide.Account.class, old -> new Wide.Account(old.amount() + 1))
+                .migrate(Wide.Account.class, old -> new Cents.Account(old.amount() * 100));
+        assertThat(shard.tryDeploy(later)).contains("each later version in turn");
     }
 
     @Test

@@ -71,7 +71,8 @@ public final class ConversionConsistencyCheck {
         if (hasFunctionBetween.test(stored, previous) && !isFunctionElsewhere(stored, previous)) {
             if (hasSameFunctions) {
                 problems.add("The function between " + stored.describe() + " and " + previous.describe()
-                        + " was deleted, but stored values may still need it. Restore its migrate declaration");
+                        + " was deleted, but stored values may still need it. Restore its migrate declaration, or run"
+                        + " `coracle entities migrate` with the previous version first");
             } else if (!stored.isChoice()) {
                 stored.fields.forEach(field -> compareSharedClass(field, previous, expected, actual));
             }

@@ -83,6 +83,9 @@ final class MigrationInference {
             return Selection.NONE;
         }
         List<List<ValueMigration>> copies = filter(paths, path -> from.isDescribedBy(startOf(path), to));
+        if (copies.isEmpty() && fitting.isEmpty() && to.isRevised()) {
+            copies = filter(paths, path -> isReorderedInput(path.get(0)));
+        }
         if (!copies.isEmpty()) {
             // The function is meant for this type, but a nested class lacks a declaration.
             return new Selection(copies.get(0), false);
@@ -136,7 +139,7 @@ final class MigrationInference {
                 && paths.stream()
                         .anyMatch(path -> path.size() > selected.size()
                                 && path.containsAll(selected)
-                                && path.get(0).key().equals(ValueMigration.keyOf(from))
+                                && (!selected.isEmpty() || path.get(0).key().equals(ValueMigration.keyOf(from)))
                                 && !isListed(path.get(path.size() - selected.size() - 1))
                                 && fits.test(from, startOf(path)));
     }
