@@ -181,11 +181,13 @@ class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Env
     @Test
     void plannedHandoversNeverSuspendATask() {
         bookings.of("ann").call(new Pay(1)).join();
+        bookings.of("bob").call(new Pay(2)).join();
         for (int handover = 0; handover < 6; handover++) {
             isHandingOver = true;
-            settle();
+            // The transfer begins after one batch, even if that batch ran out of time.
+            decide().ifPresent(batch -> shard.apply(batch, log));
             isHandingOver = false;
-            assertThat(changeLeader()).containsExactly("ann");
+            assertThat(changeLeader()).containsExactly("ann", "bob");
         }
     }
 
@@ -334,6 +336,11 @@ class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Env
 
             @Override
             public boolean isHeld() {
+                return isHandingOver;
+            }
+
+            @Override
+            public boolean isOver() {
                 return isHandingOver;
             }
         });

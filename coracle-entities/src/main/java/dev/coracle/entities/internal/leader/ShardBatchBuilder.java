@@ -130,6 +130,12 @@ public final class ShardBatchBuilder {
                 turn,
                 () -> batch.bytes() + calls.answerBytes >= Batch.FULL_BYTES
                         || batch.outgoing.bytes() >= Math.max(1, turn.roomBytes()));
+        // A handover waits for only this batch, and a task that it omits would count as a crash. So ignore the time
+        // limit.
+        boolean hasTaskUpdates = turn.isHeld() && sources.contains(outcomes);
+        while (hasTaskUpdates && batch.bytes() + calls.answerBytes < Batch.FULL_BYTES) {
+            hasTaskUpdates = outcomes.getAsBoolean();
+        }
         cursors.save(queue);
         // If timers or messages were skipped, propose the batch even if it is empty. Applying it triggers the next
         // batch, which continues after the skipped items.
