@@ -158,7 +158,7 @@ final class HistoryRun {
 
     /** Checks that an ambiguous release is accepted once the earlier declarations are retired, unless it needs a revision. */
     private void followAdvice(String refusal) {
-        if (refusal.contains("higher @SchemaRevision")) {
+        if (refusal.contains("Give it a higher @SchemaRevision")) {
             return;
         }
         require(refusal.contains("`coracle entities migrate`"), "a refusal has no remedy: " + refusal);

@@ -27,6 +27,13 @@ class SchemaHistoriesTest {
         assertThat(failed).as("the failed seeds").isEmpty();
     }
 
+    /** These rare histories have functions without revisions, whose inputs have equal signatures. */
+    @Test
+    void similarFunctionsAreNotConfused(@TempDir Path folder) {
+        assertThat(List.of(887, 1891, 4735, 5002, 6989, 7916))
+                .noneMatch(seed -> LogOutputSuppressor.during(() -> fails(seed, folder)));
+    }
+
     private static boolean fails(long seed, Path folder) {
         try {
             new HistoryRun(seed, folder.resolve(seed + ".schema")).run();

@@ -42,7 +42,8 @@ final class DeclarationAdvice {
     static String cycle(SchemaTypeNode from) {
         return "It is not determined whether " + from.describe() + " was written before or after the functions that"
                 + " lead back to its fields. If they are new, give each result a higher @SchemaRevision. Otherwise deploy"
-                + " the version that wrote the values, and then each later version in turn";
+                + " the version that wrote the values, and then each later version in turn. Run"
+                + " `coracle entities migrate` before each deployment";
     }
 
     /** Recommends a function whose input has exactly the written fields. */

@@ -597,6 +597,13 @@ public final class SchemaToSchemaValueConverter {
             // A newer version may have dropped or renamed the field that the function has added.
             possiblyNewer.add(DeclarationAdvice.beforeOrAfterFunction(from, to));
         }
+        if (!to.isRevised()
+                && from.fieldNames().equals(to.fieldNames())
+                && !from.fieldNames().equals(input.fieldNames())
+                && from.signature().equals(input.signature())) {
+            // A newer version may have widened the field that the function has narrowed.
+            possiblyNewer.add(DeclarationAdvice.beforeOrAfterFunction(from, to));
+        }
         if (from.migratedFrom.contains(to.signature())) {
             // A newer version may have converted the reader's type back to the layout of this function's input.
             noteIfPossiblyNewer(from, to);

@@ -93,9 +93,9 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
             problems.add("The class of the " + entry.role() + " has changed. Add a table with another name");
         } else {
             problems.addAll(conversion.problems);
+            problems.addAll(conversion.skippedCycles);
             if (Objects.requireNonNull(recorded.historyOf(entry.role())).isPrevious(entry)) {
                 // The other schemas are compared with the previous one.
-                problems.addAll(conversion.skippedCycles);
                 problems.addAll(conversion.forgottenRevisions);
             }
             if (table != null && sharesFunction(entry, conversion)) {
