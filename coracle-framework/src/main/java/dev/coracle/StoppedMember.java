@@ -33,9 +33,7 @@ import dev.coracle.node.Disk;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
-import dev.coracle.raft.ConfChangeSingle;
-import dev.coracle.raft.ConfChangeTransition;
-import dev.coracle.raft.ConfChangeType;
+import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfChangeV2;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Entry;
@@ -524,7 +522,8 @@ public final class StoppedMember implements AutoCloseable {
         long term =
                 RestoredGroupLogWriter.firstTerm(Math.max(recovered.hardState().term(), last.term()), nowMillis);
         List<Entry> entries = new ArrayList<>();
-        for (ConfChangeV2 change : changesToBeAlone()) {
+        Bytes details = ConfChangeContextCodec.encode(new MemberTable.Details(file.address(), file.incarnation()));
+        for (ConfChangeV2 change : members.changesToKeepOnly(file.id(), details)) {
             byte[] data = CoracleLogFormat.INSTANCE.changes().encode(change);
             entries.add(new Entry(term, last.index() + 1 + entries.size(), EntryType.CONF_CHANGE_V2, data));
         }
@@ -546,33 +545,6 @@ public final class StoppedMember implements AutoCloseable {
 
     private static long newClusterId(World world) {
         return ClusterIds.restored(world.random().nextLong());
-    }
-
-    /**
-     * Returns the membership changes that remove all other members. The changes do not use joint consensus, because
-     * leaving a joint configuration would need the votes of the lost members.
-     */
-    private List<ConfChangeV2> changesToBeAlone() {
-        ConfState now = members.state();
-        List<ConfChangeV2> changes = new ArrayList<>();
-        if (now.isJoint()) {
-            changes.add(ConfChangeV2.LEAVE_JOINT);
-        }
-        changes.add(change(
-                ConfChangeType.ADD_NODE, file.id(), new MemberTable.Details(file.address(), file.incarnation())));
-        for (long id : ids(now)) {
-            if (id != file.id()) {
-                changes.add(change(ConfChangeType.REMOVE_NODE, id, MemberTable.Details.NOTHING));
-            }
-        }
-        return changes;
-    }
-
-    private static ConfChangeV2 change(ConfChangeType type, long id, MemberTable.Details known) {
-        return new ConfChangeV2(
-                ConfChangeTransition.AUTO,
-                List.of(new ConfChangeSingle(type, id)),
-                ConfChangeContextCodec.encode(known));
     }
 
     @Override

@@ -14,8 +14,6 @@ import dev.coracle.node.LogStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.Check;
-import dev.coracle.raft.ConfChangeSingle;
-import dev.coracle.raft.ConfChangeTransition;
 import dev.coracle.raft.ConfChangeType;
 import dev.coracle.raft.ConfChangeV2;
 import dev.coracle.raft.ConfState;
@@ -25,7 +23,6 @@ import dev.coracle.raft.EntryType;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * Writes the initial log of a hosted group that is restored from a backup or recovered after losing its majority. The
@@ -95,7 +92,7 @@ public record RestoredGroupLogWriter(long id, GroupBackupFormat.EntrySink log) {
     public EntryId found(EntryId last, long lowestTerm, Bytes details, CompatibilityVersion required)
             throws IOException, StorageException {
         long term = firstTerm(last.term(), lowestTerm);
-        log.accept(change(term, last.index() + 1, ConfChangeType.ADD_NODE, id, details));
+        log.accept(entry(term, last.index() + 1, MembershipLogReplayer.change(ConfChangeType.ADD_NODE, id, details)));
         log.accept(new Entry(
                 term, last.index() + 2, EntryType.NORMAL, new EntryEnvelope.RequireVersion(required).encode()));
         return new EntryId(term, last.index() + 2);
@@ -128,21 +125,13 @@ public record RestoredGroupLogWriter(long id, GroupBackupFormat.EntrySink log) {
             next += read.size();
         }
         List<Entry> entries = new ArrayList<>();
-        entries.add(change(term, found.lastIndex() + 1, ConfChangeType.ADD_NODE, id, Bytes.EMPTY));
-        Stream.concat(members.state().voters().stream(), members.state().learners().stream())
-                .filter(former -> former != id)
-                .forEach(former -> entries.add(change(
-                        term,
-                        found.lastIndex() + 1 + entries.size(),
-                        ConfChangeType.REMOVE_NODE,
-                        former,
-                        Bytes.EMPTY)));
+        for (ConfChangeV2 change : members.changesToKeepOnly(id, Bytes.EMPTY)) {
+            entries.add(entry(term, found.lastIndex() + 1 + entries.size(), change));
+        }
         return entries;
     }
 
-    private static Entry change(long term, long index, ConfChangeType type, long member, Bytes details) {
-        ConfChangeV2 change =
-                new ConfChangeV2(ConfChangeTransition.AUTO, List.of(new ConfChangeSingle(type, member)), details);
+    private static Entry entry(long term, long index, ConfChangeV2 change) {
         return new Entry(
                 term,
                 index,

@@ -1,8 +1,13 @@
 package dev.coracle.internal.directory;
 
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfChangeCodec;
+import dev.coracle.raft.ConfChangeSingle;
+import dev.coracle.raft.ConfChangeTransition;
+import dev.coracle.raft.ConfChangeType;
+import dev.coracle.raft.ConfChangeV2;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
@@ -14,6 +19,8 @@ import dev.coracle.raft.Snapshot;
 import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.wal.shared.ReadOnlyGroupLog;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Consumer;
 
 /** Computes a cluster's configuration from a stored snapshot and the changes in the log after it. */
@@ -69,6 +76,29 @@ public final class MembershipLogReplayer {
     /** Returns the configuration after the entries applied so far. */
     public ConfState state() {
         return state;
+    }
+
+    /**
+     * Returns the changes that make a survivor the only member. They first end a joint configuration, and do not begin
+     * one, because it would need the votes of the lost members.
+     */
+    public List<ConfChangeV2> changesToKeepOnly(long survivor, Bytes details) {
+        List<ConfChangeV2> changes = new ArrayList<>();
+        if (state.isJoint()) {
+            changes.add(ConfChangeV2.LEAVE_JOINT);
+        }
+        changes.add(change(ConfChangeType.ADD_NODE, survivor, details));
+        for (long id : MemberIds.allOf(state)) {
+            if (id != survivor) {
+                changes.add(change(ConfChangeType.REMOVE_NODE, id, Bytes.EMPTY));
+            }
+        }
+        return changes;
+    }
+
+    /** Returns a configuration change that affects one member. */
+    public static ConfChangeV2 change(ConfChangeType type, long member, Bytes details) {
+        return new ConfChangeV2(ConfChangeTransition.AUTO, List.of(new ConfChangeSingle(type, member)), details);
     }
 
     /** Applies the next entry if it is a configuration change. */
