@@ -59,7 +59,6 @@ class SimulationTest {
                     "Raft.lowestApplicationVersion/0",
                     "Raft.requiredApplicationVersion/0",
                     "RaftClient.members/0",
-                    "RaftClient.environment/0",
                     "ClusterClient.kind/0",
                     "ClientSession.id/0",
                     "ClientSession.nextSequence/0"),
