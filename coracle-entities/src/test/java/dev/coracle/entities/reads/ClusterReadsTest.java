@@ -104,6 +104,30 @@ class ClusterReadsTest {
     }
 
     @Test
+    void waitsForUnreadableStatesDoNotDelayOtherWaits() {
+        Data data = Data.of(Status.PAYING, 1);
+        deploy(2).of("a").call(Orders.put(2, data)).join();
+        Entities<Stored> newer = deploy(3);
+        IntStream.range(0, 200)
+                .forEach(i -> newer.of("k" + i).call(Orders.put(3, data)).join());
+        Entities<Stored> older = cluster.operate(() -> Entities.of(cluster.client, Orders.type(2)));
+        var unreadable = IntStream.range(0, 200)
+                .mapToObj(i -> older.of("k" + i).await(order -> true, HOUR))
+                .toList();
+        cluster.processes.run(Duration.ofSeconds(2));
+
+        var wait = older.of("a").await(order -> true, HOUR);
+
+        assertThat(cluster.processes.runUntilDone(wait, Duration.ofMillis(600))).isTrue();
+        assertThat(unreadable).noneMatch(CompletableFuture::isDone);
+    }
+
+    private Entities<Stored> deploy(int release) {
+        IntStream.range(0, 3).forEach(host -> cluster.restart(host, Orders.type(release), false));
+        return Entities.of(cluster.hosts[0], Orders.type(release));
+    }
+
+    @Test
     void aThrowingConditionFailsOnlyItsOwnWait() {
         var broken = orders.of("a")
                 .await(

@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +57,9 @@ final class ShardWaiters {
 
     /** The keys that need a read that has not started yet. */
     private final Set<String> unread = new LinkedHashSet<>();
+
+    /** The keys whose last read has failed. They are retried after the unread keys, so that they cannot delay those. */
+    private final Set<String> failed = new LinkedHashSet<>();
 
     private final Set<String> reading = new HashSet<>();
     private ChangePoll nextPoll = ChangePoll.FIRST;
@@ -119,6 +123,7 @@ final class ShardWaiters {
         if (ofKey != null && ofKey.remove(waiter) && ofKey.isEmpty()) {
             byKey.remove(waiter.key());
             unread.remove(waiter.key());
+            failed.remove(waiter.key());
         }
     }
 
@@ -174,7 +179,7 @@ final class ShardWaiters {
         }
         String key = reading.size() == MAX_READS
                 ? null
-                : unread.stream()
+                : Stream.concat(unread.stream(), failed.stream())
                         .filter(each -> !reading.contains(each))
                         .findFirst()
                         .orElse(null);
@@ -182,6 +187,7 @@ final class ShardWaiters {
             return null;
         }
         unread.remove(key);
+        failed.remove(key);
         reading.add(key);
         // Later waiters get another read, because this one may miss a command that completed before they began.
         List<Waiter<?>> waiters = List.copyOf(Objects.requireNonNull(byKey.get(key)));
@@ -209,7 +215,7 @@ final class ShardWaiters {
             lastActivityNanos = environment.nanoTime();
         }
         nextPoll = changes.next();
-        lastFailure = unread.isEmpty() ? null : lastFailure;
+        lastFailure = unread.isEmpty() && failed.isEmpty() ? null : lastFailure;
         (changes.hasGap() ? byKey.keySet() : changes.keys()).forEach(this::markUnread);
     }
 
@@ -237,10 +243,12 @@ final class ShardWaiters {
                         waiters.forEach(waiter -> test(waiter, response));
                     } else {
                         onFailure(failure, waiters);
-                        markUnread(key);
                     }
                     synchronized (this) {
                         reading.remove(key);
+                        if (failure != null && byKey.containsKey(key)) {
+                            failed.add(key);
+                        }
                     }
                     sendRequests();
                 });
