@@ -126,6 +126,7 @@ class EventConversionTest {
     void aSchemaThatReturnsWithANewMeaningIsToldApart() {
         emitEurosAndCents();
         shard.admin().migrate(progress -> {}).join();
+        shard.removeNotes("layout");
         deploy(Euros.BARE.migrate(Cents.Account.class, old -> new Euros.Account(old.cents())), 10);
         shard.admin().migrate(progress -> {}).join();
         EntityRef<Euros.Account> account = deploy(Euros.BARE, 10);

@@ -262,24 +262,6 @@ final class HistoryModel {
                                 .anyMatch(later -> repeatsLayout(part, old, later))));
     }
 
-    /** Returns true if a class has returned to a layout since the given release, and no chain of functions shows that. */
-    boolean hasUndetectableCycle(int since, boolean hasDirectFunctions) {
-        for (Part part : Part.values()) {
-            for (int old = since; old < latest(); old++) {
-                boolean leavesWithoutFunction = !hasFunction(part, old, old + 1)
-                        && !version(old, part)
-                                .layout()
-                                .equals(version(old + 1, part).layout());
-                for (int later = old + 1; later <= latest(); later++) {
-                    if ((hasDirectFunctions || leavesWithoutFunction) && repeatsLayout(part, old, later)) {
-                        return true;
-                    }
-                }
-            }
-        }
-        return false;
-    }
-
     private boolean repeatsLayout(Part part, int old, int later) {
         return hasFunction(part, old, later)
                 && revision(part, old) == revision(part, later)

@@ -41,7 +41,6 @@ final class HistoryRun {
     private final HistoryModel model;
     private final Style style;
     private final Path schemaFile;
-    private final boolean usesSchemaFile;
     private final RedeployableShard shard = new RedeployableShard();
     private final List<String> trace = new ArrayList<>();
     private final List<HistoryRelease> deployed = new ArrayList<>();
@@ -52,6 +51,7 @@ final class HistoryRun {
     private HistoryRelease current;
     private Copy copy;
     private int reads;
+    private boolean usesSchemaFile;
 
     /** The oldest release whose values may still be stored. */
     private int oldest;
@@ -121,6 +121,15 @@ final class HistoryRun {
         boolean passesBuild = passesBuild(next);
         String refusal = tryDeploy(shard, next);
         require(refusal.isEmpty() || !passesBuild || !usesSchemaFile, "checkSchema has missed: " + refusal);
+        if (refusal.contains("older backup") && model.repeatsLayout(0)) {
+            // Continue as if release ead0210e had accepted this cycle. The manual warns of the backups from before it.
+            trace.add("accept a cycle");
+            shard.removeNotes("layout");
+            refusal = shard.tryDeploy(next.type);
+            copy = null;
+            usesSchemaFile = false;
+            passesBuild = true;
+        }
         boolean isAmbiguous = model.repeatsLayout(oldestDeclared);
         require(
                 !isDeclared || isAmbiguous || (refusal.isEmpty() && passesBuild),
@@ -170,6 +179,7 @@ final class HistoryRun {
             rewriteValues();
         }
         current = new HistoryRelease(model, style, oldest, null);
+        shard.removeNotes("layout");
         require(tryDeploy(shard, current).isEmpty(), "the advice does not help: " + refusal);
         readAll(current);
     }
@@ -412,8 +422,7 @@ final class HistoryRun {
                         "an import is refused: " + e);
                 return;
             }
-            // The manual lists this limit. Another history has the same copy and declarations, but other values.
-            if (refusal.isEmpty() && !model.hasUndetectableCycle(copy.release.number, style == Style.DIRECT)) {
+            if (refusal.isEmpty()) {
                 copy.states.forEach((key, value) -> compare(
                         "a copy",
                         value,

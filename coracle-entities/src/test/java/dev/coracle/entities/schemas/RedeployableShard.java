@@ -15,9 +15,12 @@ import dev.coracle.entities.internal.client.EntityImporter;
 import dev.coracle.entities.internal.client.EntityShardRouter;
 import dev.coracle.entities.internal.client.ExportImportRequestSender;
 import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.SchemaHistory;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.local.TestShardBatchContext.LocalCall;
+import dev.coracle.entities.internal.rows.RowStore;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import dev.coracle.entities.internal.services.UnitTestShardEnvironment;
@@ -162,6 +165,25 @@ final class RedeployableShard implements EntityShardRouter.Shard {
 
     private ExportImportRequestSender sender() {
         return new ExportImportRequestSender("accounts", EntityShardRouter.toOne(this));
+    }
+
+    /** Removes the notes with a prefix from the history, because a leader of release ead0210e does not write them. */
+    void removeNotes(String prefix) {
+        var recorded = machine.state().schemas.recorded();
+        SchemaHistory history = recorded.withEntries(recorded.history.entries().stream()
+                        .map(entry -> new SchemaHistory.Entry(
+                                entry.role(),
+                                entry.schemaId(),
+                                entry.isUntagged(),
+                                entry.isLive(),
+                                entry.declarations(),
+                                entry.notes().stream()
+                                        .filter(note -> !note.startsWith(prefix))
+                                        .toList()))
+                        .toList())
+                .history;
+        ((RowStore) ShardAccess.rowsOf(machine))
+                .write(List.of(new Batch.Write(RowKeys.schemaHistory(), SchemaHistory.CODEC.encode(history))));
     }
 
     void advance(Duration time) {

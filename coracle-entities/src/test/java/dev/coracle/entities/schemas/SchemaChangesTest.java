@@ -521,6 +521,7 @@ class SchemaChangesTest {
     void theFormatsAreThoseOfTheFixture() throws IOException {
         one.of("ann").call(new One.BookLater(11), Once.key("k")).join();
         shard.deploy(Two.TYPE);
+        shard.removeNotes("layout");
         HexFormat hex = HexFormat.of();
         List<String> lines = new ArrayList<>();
         shard.machine.rows().forEach(row -> lines.add(hex.formatHex(row.key()) + " " + hex.formatHex(row.value())));

@@ -34,6 +34,11 @@ class SchemaHistoriesTest {
                 .noneMatch(seed -> LogOutputSuppressor.during(() -> fails(seed, folder)));
     }
 
+    @Test
+    void aCycleThatACopyCannotShowIsRefused(@TempDir Path folder) {
+        assertThat(List.of(3818, 5735)).noneMatch(seed -> LogOutputSuppressor.during(() -> fails(seed, folder)));
+    }
+
     private static boolean fails(long seed, Path folder) {
         try {
             new HistoryRun(seed, folder.resolve(seed + ".schema")).run();

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.SchemaRevision;
+import dev.coracle.entities.Table;
 import dev.coracle.entities.TestEntities;
 import dev.coracle.entities.internal.conversion.DeclaredSchemaChanges;
+import dev.coracle.entities.internal.conversion.DeclaredSchemaChanges.Migration;
 import dev.coracle.entities.internal.conversion.SchemaTypeNode;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.schemas.AccountVersions.Cents;
@@ -18,6 +20,7 @@ import dev.coracle.entities.schemas.AccountVersions.Small;
 import dev.coracle.entities.schemas.AccountVersions.Store;
 import dev.coracle.entities.schemas.AccountVersions.Wide;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
@@ -75,6 +78,11 @@ class SchemaRevisionTest {
 
         EntityType<Wide.Account> BARE = EntityType.of("accounts", Wide.Account.class, Request.class);
     }
+
+    private static final EntityType<Wide.Account> LIMIT_REMOVED =
+            Wide.BARE.migrate(Limited.Account.class, old -> new Wide.Account(old.amount() * 100));
+    private static final EntityType<Second.Account> LIMIT_REMOVED_WITH_REVISION =
+            Second.BARE.migrate(Limited.Account.class, old -> new Second.Account(old.amount() * 100));
 
     private final RedeployableShard shard = new RedeployableShard();
 
@@ -149,7 +157,52 @@ class SchemaRevisionTest {
                 .join();
         assertThat(shard.tryDeploy(back)).contains("each later version in turn");
         shard.deploy(Cents.TYPE);
+        shard.removeNotes("layout");
         assertThat(shard.deploy(back).of("a").find().join()).contains(new Euros.Account(10));
+    }
+
+    @Test
+    void aFunctionThatReturnsToTheFieldsInABackupNeedsARevision() throws IOException {
+        storeFirstRevision();
+        byte[] file = shard.exportFile();
+        RedeployableShard restored = new RedeployableShard(shard);
+        restored.machine = shard.machine;
+        shard.deploy(Limited.BARE);
+        assertThat(shard.tryDeploy(LIMIT_REMOVED)).contains("Annotate Account with @SchemaRevision(2)");
+        shard.admin().migrate(progress -> {}).join();
+        // The first leader after an upgrade from release ead0210e adds the notes.
+        shard.removeNotes("");
+        shard.deploy(Limited.BARE);
+        assertThat(shard.tryDeploy(LIMIT_REMOVED)).contains("Annotate Account with @SchemaRevision(2)");
+
+        RedeployableShard imported = new RedeployableShard();
+        imported.deploy(LIMIT_REMOVED_WITH_REVISION);
+        imported.importFile(file);
+        for (RedeployableShard each : List.of(shard, restored, imported)) {
+            var accounts = each.deploy(LIMIT_REMOVED_WITH_REVISION);
+            assertThat(accounts.of("a").find().join()).contains(new Second.Account(500));
+        }
+    }
+
+    @Test
+    void checkSchemaRemembersTheFieldsOfRetiredSchemas(@TempDir Path folder) throws IOException {
+        Path file = folder.resolve("accounts.schema");
+        List.of(Wide.BARE, Limited.BARE).forEach(type -> TestEntities.checkSchema(type, file));
+        Files.writeString(file, Files.readString(file).replaceAll("(?m)^#earlier.*", ""));
+        TestEntities.checkSchema(Limited.BARE, file);
+        assertThatThrownBy(() -> TestEntities.checkSchema(LIMIT_REMOVED, file)).hasMessageContaining("older backup");
+        TestEntities.checkSchema(LIMIT_REMOVED_WITH_REVISION, file);
+    }
+
+    @Test
+    void aCycleThatAnEarlierReleaseHasAcceptedDoesNotBlockDeployments() {
+        storeFirstRevision();
+        shard.deploy(Limited.BARE);
+        shard.admin().migrate(progress -> {}).join();
+        shard.removeNotes("");
+        shard.deploy(LIMIT_REMOVED);
+        var accounts = shard.deploy(LIMIT_REMOVED.tables(Table.of("later", Long.class, Long.class)));
+        assertThat(accounts.of("a").find().join()).contains(new Wide.Account(500));
     }
 
     @Test
@@ -311,5 +364,11 @@ class SchemaRevisionTest {
                         .formatHex(ValueSchema.of(DeclaredSchemaChanges.NONE.typeOf(Second.Account.class)).bytes))
                 .isEqualTo("019cb785ac03020208726573756c74730306077265636f7264084163636f756e74"
                         + "030307616d6f756e74020203403201020203403203056c6f6e67056c6f6e67");
+        Migration function = new Migration(Wide.Account.class, Second.Account.class, old -> old);
+        SchemaTypeNode migrated = DeclaredSchemaChanges.NONE.migration(function).typeOf(Second.Account.class);
+        assertThat(HexFormat.of().formatHex(ValueSchema.of(migrated).bytes))
+                .isEqualTo("01c7a9f55303020208726573756c74730306077265636f7264084163636f756e74"
+                        + "030307616d6f756e7402020340320104020c616d6f756e743a6c6f6e67"
+                        + "0211353132383562636164303936303763370203403203056c6f6e67056c6f6e67");
     }
 }

@@ -9,11 +9,6 @@ import dev.coracle.entities.EntityRef;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.Table;
 import dev.coracle.entities.TestEntities;
-import dev.coracle.entities.internal.format.Batch;
-import dev.coracle.entities.internal.format.RowKeys;
-import dev.coracle.entities.internal.format.SchemaHistory;
-import dev.coracle.entities.internal.rows.RowStore;
-import dev.coracle.entities.internal.shard.ShardAccess;
 import dev.coracle.entities.schemas.AccountVersions.Available;
 import dev.coracle.entities.schemas.AccountVersions.Boxed;
 import dev.coracle.entities.schemas.AccountVersions.CentCheque;
@@ -64,23 +59,6 @@ class SuccessiveChangesTest {
                 .isTrue();
     }
 
-    /** Leaves the history as a leader of release ead0210e writes it. */
-    private void removeNotes() {
-        var recorded = shard.machine.state().schemas.recorded();
-        SchemaHistory history = recorded.withEntries(recorded.history.entries().stream()
-                        .map(entry -> new SchemaHistory.Entry(
-                                entry.role(),
-                                entry.schemaId(),
-                                entry.isUntagged(),
-                                entry.isLive(),
-                                entry.declarations(),
-                                List.of()))
-                        .toList())
-                .history;
-        ((RowStore) ShardAccess.rowsOf(shard.machine))
-                .write(List.of(new Batch.Write(RowKeys.schemaHistory(), SchemaHistory.CODEC.encode(history))));
-    }
-
     @Test
     void aFunctionAppliesToValuesFromBeforeARename() {
         deploy(Named.BARE).call(new Named.Put(new Named.Account("Ann", 500))).join();
@@ -100,7 +78,7 @@ class SuccessiveChangesTest {
     void aFunctionThatKeepsTheNamesDoesNotDisableTheNextOne() {
         deploy(Small.BARE).call(new Small.Put(new Small.Account(5))).join();
         shard.deploy(Wide.TYPE).of("b").call(new Wide.Put(new Wide.Account(7))).join();
-        removeNotes();
+        shard.removeNotes("");
         assertThat(shard.deploy(CHAIN).list("", 9).join().values())
                 .containsExactly(new Limited.Account(500, 1000), new Limited.Account(7, 1000));
     }
@@ -114,7 +92,7 @@ class SuccessiveChangesTest {
         deploy(Small.BARE).call(new Small.Put(new Small.Account(5))).join();
         deploy(Wide.TYPE);
         assertThat(shard.tryDeploy(Limited.TYPE)).contains("Account(int amount) was deleted");
-        removeNotes();
+        shard.removeNotes("");
         assertThat(shard.tryDeploy(Limited.TYPE)).contains("was deleted");
         deploy(Wide.TYPE);
         migrate();
@@ -286,7 +264,7 @@ class SuccessiveChangesTest {
                 .migrateTable(prices, Long.class, String.class, cents -> cents + " cents")
                 .migrateTable(fees, Long.class, String.class, cents -> cents + " cents"));
         // Release ead0210e records the same schemas and declarations for one shared function.
-        removeNotes();
+        shard.removeNotes("");
         for (EntityType<?> version : List.of(Small.BARE, Wide.BARE)) {
             deploy(version.tables(prices, fees).migrate(Long.class, String.class, cents -> cents + " cents"));
             assertThat(new String(shard.exportFile(), UTF_8)).contains("5 cents", "3 cents");

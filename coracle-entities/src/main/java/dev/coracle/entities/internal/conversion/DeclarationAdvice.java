@@ -46,6 +46,11 @@ final class DeclarationAdvice {
                 + " `coracle entities migrate` before each deployment";
     }
 
+    static String formerLayout(SchemaTypeNode type) {
+        return type.describe() + " returns to the fields that it had before a function, so the values in an older"
+                + " backup or export file could skip that function. " + nextRevision(type);
+    }
+
     /** Recommends a function whose input has exactly the written fields. */
     static String directFunction(SchemaTypeNode from, SchemaTypeNode to) {
         return (from.hasSameStructure(to) && to.canBeRevised() ? nextRevision(to) + ", keep" : "Keep") + " the class "

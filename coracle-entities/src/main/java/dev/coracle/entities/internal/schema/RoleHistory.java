@@ -5,6 +5,7 @@ import dev.coracle.entities.internal.conversion.ConversionFacts;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter.Mode;
 import dev.coracle.entities.internal.conversion.SchemaTypeNode;
+import dev.coracle.entities.internal.conversion.TypeLayout;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.SchemaHistory.Entry;
 import java.util.ArrayList;
@@ -255,6 +256,15 @@ final class RoleHistory {
                                 new SchemaToSchemaValueConverter(each, type, Mode.STRICT, List.of()).isPositional());
     }
 
+    /** Describes the types that the running version returns to a layout from before one of their functions. */
+    List<String> newCycles() {
+        if (previous == null) {
+            return List.of();
+        }
+        Set<TypeLayout> former = new SchemaNotes(previous.notes()).formerLayouts;
+        return TypeLayout.cycles(former, schemas.apply(previous), codec.schema);
+    }
+
     boolean isPrevious(Entry entry) {
         return entry.equals(previous);
     }
@@ -265,7 +275,18 @@ final class RoleHistory {
         notes.generation = ownGeneration;
         notes.readers.clear();
         notes.unknownFields.clear();
+        addFormerLayouts(notes);
         return notes.encode();
+    }
+
+    private void addFormerLayouts(SchemaNotes notes) {
+        for (Entry entry : entries) {
+            if (!entry.isUntagged()) {
+                notes.formerLayouts.addAll(new SchemaNotes(entry.notes()).formerLayouts);
+                notes.formerLayouts.addAll(TypeLayout.allIn(schemas.apply(entry)));
+            }
+        }
+        TypeLayout.allIn(codec.schema).forEach(notes.formerLayouts::remove);
     }
 
     /** Returns the notes to record for another schema than the running version's. */
@@ -294,6 +315,11 @@ final class RoleHistory {
         }
         if (conversion.problems.isEmpty()) {
             notes.addedFields.putAll(conversion.addedFields);
+        }
+        if (entry.schemaId() == ownId && !entry.isUntagged()) {
+            addFormerLayouts(notes);
+        } else {
+            notes.formerLayouts.clear();
         }
         if (mode == Mode.LENIENT) {
             notes.formerFields.addAll(conversion.assumedRenames.keySet());

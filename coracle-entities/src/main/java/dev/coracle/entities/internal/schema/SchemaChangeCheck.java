@@ -23,7 +23,13 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
                 .map(
                         function -> function.target().type.describe()
                                 + " has the same fields as the input of an earlier function, so their values cannot be told apart. Give it a higher @SchemaRevision");
-        return Stream.concat(cycles, recorded.history.entries().stream().flatMap(entry -> problemsOf(entry).stream()))
+        Stream<String> newCycles = recorded.history.entries().stream()
+                .map(entry -> recorded.historyOf(entry.role()))
+                .filter(Objects::nonNull)
+                .distinct()
+                .flatMap(role -> role.newCycles().stream());
+        Stream<String> unreadable = recorded.history.entries().stream().flatMap(entry -> problemsOf(entry).stream());
+        return Stream.concat(Stream.concat(cycles, newCycles), unreadable)
                 .distinct()
                 .toList();
     }

@@ -1,6 +1,7 @@
 package dev.coracle.entities.internal.schema;
 
 import dev.coracle.entities.internal.conversion.ReplacedField;
+import dev.coracle.entities.internal.conversion.TypeLayout;
 import dev.coracle.entities.internal.format.SchemaHistory.Entry;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -43,6 +44,9 @@ final class SchemaNotes {
     /** The latest versions that have passed the {@link DeferredSchemaCheck}, oldest first. */
     final List<Reader> readers = new ArrayList<>();
 
+    /** The layouts of the role's other schemas, including retired ones. Only the current schema lists them. */
+    final Set<TypeLayout> formerLayouts = new LinkedHashSet<>();
+
     SchemaNotes(List<String> notes) {
         for (String note : notes) {
             String[] words = note.split(" ", -1);
@@ -54,6 +58,9 @@ final class SchemaNotes {
                 case "renamed/5" -> renames.add(new ReplacedField(words[1], words[2], words[3], words[4]));
                 case "former/2" -> formerFields.add(words[1]);
                 case "reader/3" -> readers.add(new Reader(Long.parseLong(words[1]), Long.parseLong(words[2])));
+                case "layout/4" ->
+                    formerLayouts.add(new TypeLayout(
+                            words[1], words[2], words[3].isEmpty() ? List.of() : List.of(words[3].split(",", -1))));
                 default -> unknownFields.add(note);
             }
         }
@@ -85,6 +92,9 @@ final class SchemaNotes {
                 String.join(" ", "renamed", field.formerType(), field.formerName(), field.type(), field.name())));
         formerFields.forEach(field -> notes.add("former " + field));
         readers.forEach(reader -> notes.add("reader " + reader.schemaId + " " + reader.versionId));
+        for (TypeLayout layout : formerLayouts) {
+            notes.add("layout " + layout.fields() + " " + layout.order() + " " + String.join(",", layout.functions()));
+        }
         return notes;
     }
 }
