@@ -228,6 +228,40 @@ class SchemaRevisionTest {
     }
 
     @Test
+    void aSecondFunctionWithTheFirstOnesInputNeedsANewRevisionToo() {
+        record AccountV2(long amount) {}
+        shard.deploy(Second.TYPE);
+        var forgetful = Extended.BARE
+                .migrate(Wide.Account.class, old -> new Extended.Account(old.amount() * 100, 9))
+                .migrate(AccountV2.class, old -> new Extended.Account(old.amount, 9));
+        assertThat(shard.tryDeploy(forgetful)).contains("@SchemaRevision(3)");
+    }
+
+    @Test
+    void inputsWithTheSameFieldsAreToldApartByTheirNames() {
+        record Fee(long amount) {}
+        record Tax(long amount) {}
+        record OldAccount(long amount) {}
+        storeFirstRevision();
+        var merged = Second.BARE
+                .migrate(Fee.class, old -> new Second.Account(1))
+                .migrate(Tax.class, old -> new Second.Account(2));
+        assertThat(shard.tryDeploy(merged)).contains(".migrate(OldAccount.class");
+        for (Class<?> input : List.of(OldAccount.class, Wide.Account.class)) {
+            var accounts = shard.deploy(merged.migrate(input, old -> new Second.Account(3)));
+            assertThat(accounts.of("a").find().join()).contains(new Second.Account(3));
+        }
+    }
+
+    @Test
+    void resultsThatCannotBeToldApartAreRefused() {
+        @SchemaRevision(2)
+        record Account(long amount) {}
+        assertThatThrownBy(() -> Second.TYPE.migrate(Wide.Account.class, Account.class, old -> null))
+                .hasMessageContaining("rename one class");
+    }
+
+    @Test
     void aFieldIsAddedWithoutANewRevision() {
         storeFirstRevision();
         shard.deploy(Second.TYPE)

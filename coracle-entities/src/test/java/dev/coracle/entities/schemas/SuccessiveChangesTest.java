@@ -250,6 +250,34 @@ class SuccessiveChangesTest {
     }
 
     @Test
+    void aTableWithItsOwnFunctionIsConvertedToARecord() throws IOException {
+        deploy(Small.BARE.tables(Table.of("prices", Long.class, Integer.class)));
+        shard.importFile("""
+    {"kind":"state","key":"a","state":{"amount":1}}
+    {"kind":"row","key":"a","table":"prices","rowKey":1,"value":5}
+    """.getBytes(UTF_8));
+        Table<Long, Long> numbers = Table.of("prices", Long.class, Long.class);
+        deploy(Small.BARE.tables(numbers).migrateTable(numbers, Integer.class, Long.class, euros -> euros * 100L));
+        Table<Long, Cents.Account> records = Table.of("prices", Long.class, Cents.Account.class);
+        deploy(Small.BARE
+                .tables(records)
+                .migrateTable(records, Integer.class, Long.class, euros -> euros * 100L)
+                .migrate(Long.class, Cents.Account.class, Cents.Account::new));
+        assertThat(new String(shard.exportFile(), UTF_8)).contains("{\"cents\":500}");
+    }
+
+    @Test
+    void aTableWithItsOwnFunctionDoesNotSkipASharedOne() {
+        Table<Long, String> prices = Table.of("prices", Long.class, String.class);
+        var mixed = Small.BARE
+                .tables(prices)
+                .migrate(Integer.class, Long.class, euros -> euros * 100L)
+                .migrateTable(prices, Long.class, String.class, cents -> cents + " cents");
+        assertThatThrownBy(() -> deploy(mixed)).hasMessageContaining("with migrateTable too");
+        deploy(mixed.migrateTable(prices, Integer.class, Long.class, euros -> euros * 100L));
+    }
+
+    @Test
     void tablesThatAlreadyShareAFunctionKeepIt() throws IOException {
         deploy(Small.BARE.tables(Table.of("prices", Long.class, Long.class), Table.of("fees", Long.class, Long.class)));
         shard.importFile("""

@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -113,6 +114,15 @@ public record DeclaredSchemaChanges(
                     "migrate: " + source.name + " and " + target.name
                             + " have the same fields, so their values cannot be told apart; give the new record a higher @SchemaRevision, or rename the field whose meaning changes");
         }
+        for (Migration other : migrations) {
+            if (target.isRevised()
+                    && !other.target.equals(migration.target)
+                    && other.target.getSimpleName().equals(target.name)
+                    && NONE.typeOf(other.target).hasSameStructure(target)) {
+                throw new IllegalArgumentException("migrate: " + List.of(other.target, migration.target)
+                        + " have the same simple name, fields and revision; rename one class");
+            }
+        }
         return new DeclaredSchemaChanges(annotations, formerTables, formerTasks, append(migrations, migration))
                 .with(type -> {
                     if (!source.isScalar() && type.name.equals(target.name) && type.hasSameStructure(target)) {
@@ -142,11 +152,10 @@ public record DeclaredSchemaChanges(
         return resolveMigrationsOf("");
     }
 
-    /** Returns the functions that were declared for one table, and those whose input is an application's class. */
+    /** Returns the functions that were declared for one table, and those that take or return an application's class. */
     public List<ValueMigration> resolveMigrationsOf(String table) {
         List<ValueMigration> resolved = migrations.stream()
-                .filter(migration -> migration.table.equals(table)
-                        || !NONE.typeOf(migration.source).isScalar())
+                .filter(migration -> migration.table.equals(table) || isSharedWith(table, migration))
                 .map(migration -> {
                     Codec.Shaped<@Nullable Object> source = Codec.ofType(migration.source);
                     Codec.Shaped<@Nullable Object> target = Codec.ofType(migration.target);
@@ -161,6 +170,26 @@ public record DeclaredSchemaChanges(
                 .toList();
         resolved.forEach(migration -> inherit(migration.target().type, resolved));
         return resolved;
+    }
+
+    private boolean isSharedWith(String table, Migration function) {
+        Predicate<Class<?>> isInputOfTable =
+                type -> migrations.stream().anyMatch(own -> own.table.equals(table) && own.source.equals(type));
+        if (!function.table.isEmpty() || isInputOfTable.test(function.source)) {
+            return false;
+        }
+        SchemaTypeNode source = NONE.typeOf(function.source);
+        SchemaTypeNode target = NONE.typeOf(function.target);
+        if (!source.isScalar() || !target.isScalar()) {
+            return true;
+        }
+        if (isInputOfTable.test(function.target) && NumberConversion.widens(source, target)) {
+            // The values in a backup would be widened instead of converted.
+            throw new IllegalArgumentException("migrateTable: it is not determined whether the table " + table
+                    + " needs the function from " + source.name + " to " + target.name
+                    + "; declare the table's conversion between those types with migrateTable too");
+        }
+        return false;
     }
 
     /** Passes a type's renames and drops on to the former classes from which functions lead to that type. */

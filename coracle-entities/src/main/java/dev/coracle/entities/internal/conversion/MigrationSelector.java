@@ -1,11 +1,13 @@
 package dev.coracle.entities.internal.conversion;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -61,17 +63,27 @@ final class MigrationSelector {
                 .orElse(new Selection(fitting.get(0), false));
     }
 
+    /** Returns true if another path to a revised type suits the written type as well as the selected one. */
+    boolean hasRival(Selection selection) {
+        return to.isRevised()
+                && !selection.path().isEmpty()
+                && paths.stream().anyMatch(other -> areRivals(selection.path(), other));
+    }
+
     /**
      * Returns true if a function is new to the writer and takes the written fields, although the revision is unchanged.
      * If nothing else has changed, the application has only restored a deleted function.
      */
-    boolean lacksNewRevision(ValueMigration function) {
+    boolean lacksNewRevision(ValueMigration function, List<ValueMigration> migrations) {
         if (from.revision != to.revision || !function.produces(to)) {
             return false;
         }
         String layout = ValueMigration.layoutOf(from);
+        int listed = Collections.frequency(from.migratedFrom, List.of(layout));
+        boolean isNewTwin = listed < Collections.frequency(to.migratedFrom, List.of(layout))
+                && migrations.stream().anyMatch(other -> other.produces(to) && other.hasTwinInput(function));
         return layout.equals(ValueMigration.layoutOf(function.input()))
-                && !from.migratedFrom.contains(List.of(layout))
+                && (listed == 0 || isNewTwin)
                 && (from.hasFunctionUnknownTo(to) || !layout.equals(ValueMigration.layoutOf(to)));
     }
 
@@ -99,6 +111,26 @@ final class MigrationSelector {
             }
         }
         paths.removeIf(path -> path.isEmpty() || path.get(0).input().revision != from.revision);
-        return paths;
+        return paths.stream()
+                .filter(path -> paths.stream()
+                        .noneMatch(other -> areRivals(path, other) && nameRank(other, from) > nameRank(path, from)))
+                .toList();
+    }
+
+    /** Returns true if two separate paths start at classes that differ only in their names. */
+    private static boolean areRivals(List<ValueMigration> path, List<ValueMigration> other) {
+        return path.get(0).hasTwinInput(other.get(0)) && !path.contains(other.get(0)) && !other.contains(path.get(0));
+    }
+
+    /** Ranks a path's input by its name: the written name is best, and then those that error messages recommend. */
+    private static int nameRank(List<ValueMigration> path, SchemaTypeNode written) {
+        String name = path.get(0).input().name;
+        if (name.equals(written.name)) {
+            return 3;
+        }
+        if (name.equals("Old" + written.name)) {
+            return 2;
+        }
+        return name.matches(Pattern.quote(written.name) + "V?\\d+") ? 1 : 0;
     }
 }

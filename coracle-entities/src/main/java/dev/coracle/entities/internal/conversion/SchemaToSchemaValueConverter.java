@@ -242,11 +242,11 @@ public final class SchemaToSchemaValueConverter {
             return inferredStep(from, to, owner, place);
         }
         migrations.stream()
-                .filter(selector::lacksNewRevision)
+                .filter(function -> selector.lacksNewRevision(function, migrations))
                 .forEach(function -> forgottenRevisions.add(DeclarationAdvice.forgottenRevision(function.input(), to)));
         Selection selection = selector.select(
                 function -> fits(from, function.input(), Mode.DECLARED_ONLY) || isRecordedFor(from, function));
-        if (!selection.isDetermined()) {
+        if (!selection.isDetermined() || selector.hasRival(selection)) {
             return undetermined(from, to, selection);
         }
         return selection.path().isEmpty() ? byName(from, to, owner, place) : migrate(from, to, selection.path());
@@ -267,7 +267,7 @@ public final class SchemaToSchemaValueConverter {
         Selection selection = inference.select(
                 migration -> isRecordedFor(from, migration),
                 ConversionFacts.NO_FUNCTION.equals(facts.functions().get(from.name)));
-        if (!selection.isDetermined()) {
+        if (!selection.isDetermined() || new MigrationSelector(from, to, migrations).hasRival(selection)) {
             return undetermined(from, to, selection);
         }
         if (inference.skipsCycle(selection.path())) {

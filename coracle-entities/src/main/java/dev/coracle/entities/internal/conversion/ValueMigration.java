@@ -96,6 +96,11 @@ public record ValueMigration(
         return false;
     }
 
+    /** Returns true if the inputs of two functions differ only in their names. */
+    boolean hasTwinInput(ValueMigration other) {
+        return !input.name.equals(other.input.name) && input.hasSameStructure(other.input);
+    }
+
     public boolean produces(SchemaTypeNode type) {
         return target.type.name.equals(type.name) && target.type.hasSameStructure(type);
     }
