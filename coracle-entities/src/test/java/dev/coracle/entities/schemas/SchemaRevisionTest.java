@@ -238,6 +238,25 @@ class SchemaRevisionTest {
     }
 
     @Test
+    void aNewFunctionIsNotTakenForARestoredOne() {
+        shard.deploy(Small.BARE);
+        shard.deploy(Second.BARE.migrate(Small.Account.class, old -> new Second.Account(old.amount())));
+        shard.admin().migrate(progress -> {}).join();
+        shard.deploy(Second.BARE);
+        assertThat(shard.tryDeploy(Second.TYPE)).contains("@SchemaRevision(3)");
+    }
+
+    @Test
+    void aDeletedFunctionCanBeRestored() {
+        storeFirstRevision();
+        shard.deploy(Second.TYPE);
+        shard.admin().migrate(progress -> {}).join();
+        shard.deploy(Second.BARE);
+        var accounts = shard.deploy(Second.TYPE.tables(Table.of("later", Long.class, Long.class)));
+        assertThat(accounts.of("a").find().join()).contains(new Second.Account(500));
+    }
+
+    @Test
     void inputsWithTheSameFieldsAreToldApartByTheirNames() {
         record Fee(long amount) {}
         record Tax(long amount) {}

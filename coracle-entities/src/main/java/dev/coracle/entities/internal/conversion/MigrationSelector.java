@@ -72,7 +72,6 @@ final class MigrationSelector {
 
     /**
      * Returns true if a function is new to the writer and takes the written fields, although the revision is unchanged.
-     * If nothing else has changed, the application has only restored a deleted function.
      */
     boolean lacksNewRevision(ValueMigration function, List<ValueMigration> migrations) {
         if (from.revision != to.revision || !function.produces(to)) {
@@ -82,9 +81,7 @@ final class MigrationSelector {
         int listed = Collections.frequency(from.migratedFrom, List.of(layout));
         boolean isNewTwin = listed < Collections.frequency(to.migratedFrom, List.of(layout))
                 && migrations.stream().anyMatch(other -> other.produces(to) && other.hasTwinInput(function));
-        return layout.equals(ValueMigration.layoutOf(function.input()))
-                && (listed == 0 || isNewTwin)
-                && (from.hasFunctionUnknownTo(to) || !layout.equals(ValueMigration.layoutOf(to)));
+        return layout.equals(ValueMigration.layoutOf(function.input())) && (listed == 0 || isNewTwin);
     }
 
     /**

@@ -77,6 +77,9 @@ public final class SchemaToSchemaValueConverter {
     /** One message per function that seems to be meant for a written type, but is not applied because of its revision. */
     public final Set<String> forgottenRevisions = new LinkedHashSet<>();
 
+    /** The same messages for functions that may only have been restored, by their input's {@link TypeLayout#fields}. */
+    public final Map<String, String> possiblyRestored = new LinkedHashMap<>();
+
     /** The functions that this conversion applies, in the form of {@link ConversionFacts#functions}. */
     public final Map<String, String> functions = new TreeMap<>();
 
@@ -243,13 +246,22 @@ public final class SchemaToSchemaValueConverter {
         }
         migrations.stream()
                 .filter(function -> selector.lacksNewRevision(function, migrations))
-                .forEach(function -> forgottenRevisions.add(DeclarationAdvice.forgottenRevision(function.input(), to)));
+                .forEach(function -> noteUnchangedRevision(from, to, function.input()));
         Selection selection = selector.select(
                 function -> fits(from, function.input(), Mode.DECLARED_ONLY) || isRecordedFor(from, function));
         if (!selection.isDetermined() || selector.hasRival(selection)) {
             return undetermined(from, to, selection);
         }
         return selection.path().isEmpty() ? byName(from, to, owner, place) : migrate(from, to, selection.path());
+    }
+
+    private void noteUnchangedRevision(SchemaTypeNode from, SchemaTypeNode to, SchemaTypeNode input) {
+        String layout = ValueMigration.layoutOf(from);
+        if (from.hasFunctionUnknownTo(to) || !layout.equals(ValueMigration.layoutOf(to))) {
+            forgottenRevisions.add(DeclarationAdvice.forgottenRevision(input, to));
+        } else if (!input.isRevised()) {
+            possiblyRestored.put(layout, DeclarationAdvice.forgottenRevision(input, to));
+        }
     }
 
     private Step undetermined(SchemaTypeNode from, SchemaTypeNode to, Selection selection) {

@@ -3,6 +3,7 @@ package dev.coracle.entities.internal.schema;
 import dev.coracle.entities.internal.conversion.ReplacedField;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
 import dev.coracle.entities.internal.conversion.SchemaTypeNode;
+import dev.coracle.entities.internal.conversion.TypeLayout;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.SchemaHistory;
 import dev.coracle.entities.internal.format.SchemaHistory.Entry;
@@ -103,6 +104,12 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
             if (Objects.requireNonNull(recorded.historyOf(entry.role())).isPrevious(entry)) {
                 // The other schemas are compared with the previous one.
                 problems.addAll(conversion.forgottenRevisions);
+                conversion.possiblyRestored.forEach((input, problem) -> {
+                    // A history without functions may have begun after the first revision.
+                    if (new SchemaNotes(entry.notes()).generation > 0 && !hasRecordedLayout(input)) {
+                        problems.add(problem);
+                    }
+                });
             }
             if (table != null && sharesFunction(entry, conversion)) {
                 SchemaTypeNode current = Objects.requireNonNull(recorded.codecOf(entry.role())).schema.type;
@@ -146,6 +153,15 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
                         .filter(Objects::nonNull)
                         .anyMatch(other ->
                                 (hasJdkResult || !other.exactInputs.isEmpty()) && other.sharesFunctionWith(conversion));
+    }
+
+    private boolean hasRecordedLayout(String fields) {
+        List<TypeLayout> layouts = new ArrayList<>();
+        for (Entry entry : recorded.history.entries()) {
+            layouts.addAll(TypeLayout.allIn(recorded.schemaOf(entry)));
+            layouts.addAll(new SchemaNotes(entry.notes()).formerLayouts);
+        }
+        return layouts.stream().anyMatch(layout -> layout.fields().equals(fields));
     }
 
     private boolean mayShareFunction(Entry entry) {
