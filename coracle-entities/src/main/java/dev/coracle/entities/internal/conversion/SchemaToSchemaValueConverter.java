@@ -68,6 +68,9 @@ public final class SchemaToSchemaValueConverter {
     /** One message per type that may have passed a function which the reader lacks. Only a shard's history can tell. */
     public final Set<String> possiblyNewer = new LinkedHashSet<>();
 
+    /** One message per type that passes a narrowing function, but may instead be a widened copy of its result. */
+    public final Set<String> possiblyWidened = new LinkedHashSet<>();
+
     /** One message per type that is converted by name, but also fits a function's input. */
     public final Set<String> possiblyOlder = new LinkedHashSet<>();
 
@@ -615,6 +618,9 @@ public final class SchemaToSchemaValueConverter {
                 && from.signature().equals(input.signature())) {
             // A newer version may have widened the field that the function has narrowed.
             possiblyNewer.add(DeclarationAdvice.beforeOrAfterFunction(from, to));
+        }
+        if (!from.isScalar() && from.signature().equals(to.signature()) && fits(to, from, Mode.DECLARED_ONLY)) {
+            possiblyWidened.add(DeclarationAdvice.beforeOrAfterFunction(from, to));
         }
         if (from.migratedFrom.contains(to.signature())) {
             // A newer version may have converted the reader's type back to the layout of this function's input.

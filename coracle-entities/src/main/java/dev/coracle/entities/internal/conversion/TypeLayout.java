@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Summarizes a record or an enum that has the first revision. If functions lead a type back to a former layout, a backup
- * or an export file with that layout cannot show whether its values need them.
+ * Summarizes a record or an enum that has the first revision. If functions lead a type back to a former layout, a
+ * backup or an export file with that layout cannot show whether its values need them.
  *
  * @param fields a hash of the fields, which ignores their order
  * @param order a hash of the fields' order

@@ -265,6 +265,10 @@ final class RoleHistory {
         return TypeLayout.cycles(former, schemas.apply(previous), codec.schema);
     }
 
+    boolean hasAddedFunction() {
+        return ownGeneration > 0;
+    }
+
     boolean isPrevious(Entry entry) {
         return entry.equals(previous);
     }

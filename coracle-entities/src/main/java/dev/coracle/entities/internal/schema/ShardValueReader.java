@@ -63,7 +63,18 @@ public final class ShardValueReader {
         SchemaToSchemaValueConverter conversion =
                 reading == null ? codec.conversionFrom(writer, mode) : reading.conversion;
         refuse(reading == null ? conversion.possiblyNewer : reading.refusals);
+        if (!conversion.possiblyWidened.isEmpty() && codec.equals(recorded.own.requests) && isUnknownCommand(writer)) {
+            refuse(conversion.possiblyWidened);
+        }
         return conversion;
+    }
+
+    /** Returns true if the shard has run a command from before a function, but never with the given schema. */
+    private boolean isUnknownCommand(ValueSchema request) {
+        return !recorded.schemas.containsKey(request.id)
+                && request.type.fieldNames().stream()
+                        .map(name -> recorded.historyOf(SchemaHistory.REQUEST + name))
+                        .anyMatch(role -> role != null && role.hasAddedFunction());
     }
 
     /** Checks that an imported value needs no assumption that the shard has not accepted for its own values. */
