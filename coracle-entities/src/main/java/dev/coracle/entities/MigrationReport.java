@@ -31,7 +31,8 @@ public record MigrationReport(
 
     /**
      * Returns true if the schema changes declared in the {@code EntityType} can be deleted, because all shards have
-     * finished and no stored value needs those declarations.
+     * finished and no stored value needs those declarations. Unpublished events, backups and export files are not
+     * checked, and may still need them.
      */
     public boolean declarationsCanBeDeleted() {
         return finishedShards == shards && failed == 0 && neededDeclarations.isEmpty();

@@ -307,7 +307,8 @@ public final class EntitiesCommand {
             }
             out.println(
                     report.declarationsCanBeDeleted()
-                            ? "All declarations of former schemas can be deleted."
+                            ? "All declarations of former schemas can be deleted. Events and files were not checked:"
+                                    + " keep the declarations that unpublished events, backups or exports need."
                             : "Stored results or waiting messages still need these declarations. The others can be"
                                     + " deleted. Run this command again after the idempotency keys have expired.");
             return ExitCode.OK;

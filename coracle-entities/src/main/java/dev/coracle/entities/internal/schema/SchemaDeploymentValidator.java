@@ -123,7 +123,8 @@ public final class SchemaDeploymentValidator {
         if (!topics.isEmpty()) {
             sentences.add("Unpublished events of the topics " + topics + " would be misread. Upgrade all"
                     + " hosts with the previous types, run `coracle cluster require --level "
-                    + EventSchemaHistory.LEVEL + "`, and then deploy this change");
+                    + EventSchemaHistory.LEVEL + "`, and then deploy this change. After a restore, run only that"
+                    + " command");
         }
         String subject = "the schema of the entity type \"" + own.typeName + "\" has changed. ";
         if (sentences.isEmpty()) {
