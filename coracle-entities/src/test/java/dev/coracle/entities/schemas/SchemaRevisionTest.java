@@ -257,18 +257,13 @@ class SchemaRevisionTest {
     }
 
     @Test
-    void inputsWithTheSameFieldsAreToldApartByTheirNames() {
+    void inputsWithTheSameFieldsAreRefusedWhateverTheirNames() {
         record Fee(long amount) {}
-        record Tax(long amount) {}
-        record OldAccount(long amount) {}
+        record Account(long amount) {}
         storeFirstRevision();
-        var merged = Second.BARE
-                .migrate(Fee.class, old -> new Second.Account(1))
-                .migrate(Tax.class, old -> new Second.Account(2));
-        assertThat(shard.tryDeploy(merged)).contains(".migrate(OldAccount.class");
-        for (Class<?> input : List.of(OldAccount.class, Wide.Account.class)) {
-            var accounts = shard.deploy(merged.migrate(input, old -> new Second.Account(3)));
-            assertThat(accounts.of("a").find().join()).contains(new Second.Account(3));
+        for (Class<?> input : List.of(Fee.class, Account.class)) {
+            var merged = Second.TYPE.migrate(input, old -> new Second.Account(3));
+            assertThat(shard.tryDeploy(merged)).contains("enclosing record");
         }
     }
 

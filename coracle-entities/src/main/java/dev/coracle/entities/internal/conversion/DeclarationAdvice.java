@@ -58,6 +58,13 @@ final class DeclarationAdvice {
                 + ".class, old -> ...)";
     }
 
+    static String merge(SchemaTypeNode from, SchemaTypeNode to) {
+        return from.name + " is merged with another class into " + to.name
+                + ", and their functions could be confused. Instead of a function for " + from.name
+                + ", convert each enclosing record with a function and a higher @SchemaRevision, and keep " + from.name
+                + " in that function's input. If there is no enclosing record, keep the classes separate";
+    }
+
     static String beforeOrAfterFunction(SchemaTypeNode from, SchemaTypeNode to) {
         return "It is not determined whether " + from.describe() + " was written before or after its function. If"
                 + " after, deploy the version that wrote it. If before: " + directFunction(from, to);

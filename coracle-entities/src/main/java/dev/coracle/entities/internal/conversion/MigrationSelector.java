@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -27,11 +26,13 @@ final class MigrationSelector {
 
     private final SchemaTypeNode from;
     private final SchemaTypeNode to;
+    private final List<ValueMigration> migrations;
     private final List<List<ValueMigration>> paths;
 
     MigrationSelector(SchemaTypeNode from, SchemaTypeNode to, List<ValueMigration> migrations) {
         this.from = from;
         this.to = to;
+        this.migrations = migrations;
         boolean isUpToDate = to.canBeRevised() && from.revision >= to.revision;
         paths = isUpToDate ? List.of() : pathsBetween(from, to, migrations, (function, rest) -> true);
     }
@@ -67,13 +68,20 @@ final class MigrationSelector {
     boolean hasRival(Selection selection) {
         return to.isRevised()
                 && !selection.path().isEmpty()
-                && paths.stream().anyMatch(other -> areRivals(selection.path(), other));
+                && alternativesTo(selection.path()).anyMatch(selection.path().get(0)::hasTwinInput);
+    }
+
+    /** Returns the first functions of the paths that neither extend the given path nor are a part of it. */
+    Stream<ValueMigration> alternativesTo(List<ValueMigration> path) {
+        return pathsBetween(from, to, migrations, (function, rest) -> true).stream()
+                .filter(other -> !path.contains(other.get(0)) && !other.contains(path.get(0)))
+                .map(other -> other.get(0));
     }
 
     /**
      * Returns true if a function is new to the writer and takes the written fields, although the revision is unchanged.
      */
-    boolean lacksNewRevision(ValueMigration function, List<ValueMigration> migrations) {
+    boolean lacksNewRevision(ValueMigration function) {
         if (from.revision != to.revision || !function.produces(to)) {
             return false;
         }
@@ -108,26 +116,6 @@ final class MigrationSelector {
             }
         }
         paths.removeIf(path -> path.isEmpty() || path.get(0).input().revision != from.revision);
-        return paths.stream()
-                .filter(path -> paths.stream()
-                        .noneMatch(other -> areRivals(path, other) && nameRank(other, from) > nameRank(path, from)))
-                .toList();
-    }
-
-    /** Returns true if two separate paths start at classes that differ only in their names. */
-    private static boolean areRivals(List<ValueMigration> path, List<ValueMigration> other) {
-        return path.get(0).hasTwinInput(other.get(0)) && !path.contains(other.get(0)) && !other.contains(path.get(0));
-    }
-
-    /** Ranks a path's input by its name: the written name is best, and then those that error messages recommend. */
-    private static int nameRank(List<ValueMigration> path, SchemaTypeNode written) {
-        String name = path.get(0).input().name;
-        if (name.equals(written.name)) {
-            return 3;
-        }
-        if (name.equals("Old" + written.name)) {
-            return 2;
-        }
-        return name.matches(Pattern.quote(written.name) + "V?\\d+") ? 1 : 0;
+        return paths;
     }
 }

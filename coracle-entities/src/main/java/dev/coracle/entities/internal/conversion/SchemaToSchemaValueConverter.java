@@ -119,7 +119,7 @@ public final class SchemaToSchemaValueConverter {
     private final Map<List<SchemaTypeNode>, Map<String, Field>> targets = new HashMap<>();
 
     private final List<ValueMigration> migrations;
-    private final Map<List<SchemaTypeNode>, Step> steps = new HashMap<>();
+    private final Map<List<SchemaTypeNode>, Step> steps = new LinkedHashMap<>();
 
     /**
      * The pairs of types that {@code passesTrial} is currently comparing. Prevents endless recursion on recursive
@@ -161,6 +161,26 @@ public final class SchemaToSchemaValueConverter {
         List<ValueMigration> path = paths.getOrDefault(List.of(from, to), List.of());
         SchemaTypeNode input = path.isEmpty() ? to : path.get(0).input();
         return new Route(path, input, targets.getOrDefault(List.of(from, input), Map.of()));
+    }
+
+    List<TypeConversion> types() {
+        return steps.keySet().stream()
+                .map(pair -> new TypeConversion(this, pair.get(0), pair.get(1)))
+                .toList();
+    }
+
+    /** Returns true if a type that passes a function could be confused with the input of a separate function. */
+    boolean hasAlternative(SchemaTypeNode from, SchemaTypeNode to) {
+        Route route = routeOf(from, to);
+        MigrationSelector selector = new MigrationSelector(from, to, migrations);
+        return selector.alternativesTo(route.functions)
+                .anyMatch(other -> isReadableAs(from, other.input()) || isReadableAs(other.input(), route.input));
+    }
+
+    /** Unlike {@link #fits}, this may be called after construction, by any thread. */
+    private boolean isReadableAs(SchemaTypeNode from, SchemaTypeNode to) {
+        var trial = new SchemaToSchemaValueConverter(from, to, Mode.DECLARED_ONLY, migrations);
+        return trial.problems.isEmpty();
     }
 
     /** Returns true if several written types have this name, or if one is converted to several types. */
@@ -248,7 +268,7 @@ public final class SchemaToSchemaValueConverter {
             return inferredStep(from, to, owner, place);
         }
         migrations.stream()
-                .filter(function -> selector.lacksNewRevision(function, migrations))
+                .filter(selector::lacksNewRevision)
                 .forEach(function -> noteUnchangedRevision(from, to, function.input()));
         Selection selection = selector.select(
                 function -> fits(from, function.input(), Mode.DECLARED_ONLY) || isRecordedFor(from, function));
@@ -269,6 +289,9 @@ public final class SchemaToSchemaValueConverter {
 
     private Step undetermined(SchemaTypeNode from, SchemaTypeNode to, Selection selection) {
         SchemaTypeNode input = selection.path().get(0).input();
+        if (new MigrationSelector(from, to, migrations).hasRival(selection)) {
+            return incompatible("Several functions take " + input.describe(), DeclarationAdvice.merge(from, to));
+        }
         List<String> advice = new ArrayList<>();
         passesTrial(from, input, Mode.DECLARED_ONLY, trial -> advice.addAll(trial.problems));
         return incompatible(

@@ -96,9 +96,15 @@ public record ValueMigration(
         return false;
     }
 
-    /** Returns true if the inputs of two functions differ only in their names. */
+    /** Returns true if two functions take different classes that have the same fields. */
     boolean hasTwinInput(ValueMigration other) {
-        return !input.name.equals(other.input.name) && input.hasSameStructure(other.input);
+        boolean areDistinct = !input.name.equals(other.input.name) || (!equals(other) && produces(other.target.type));
+        return areDistinct && input.hasSameStructure(other.input);
+    }
+
+    /** Returns true if this function converts between numbers that could also be converted without it. */
+    public boolean widensNumber() {
+        return input.isScalar() && target.type.isScalar() && NumberConversion.widens(input, target.type);
     }
 
     public boolean produces(SchemaTypeNode type) {

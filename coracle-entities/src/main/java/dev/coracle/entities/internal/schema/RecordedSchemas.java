@@ -230,6 +230,17 @@ public final class RecordedSchemas {
                                 .anyMatch(role -> role != null && role.movesFieldsOf(type)));
     }
 
+    /** Returns true if the values of a recorded table have changed from one JDK type to another. */
+    boolean convertsJdkRows() {
+        return history.entries().stream().anyMatch(entry -> {
+            VersionedCodec rows = entry.role().startsWith(SchemaHistory.ROW) ? codecOf(entry.role()) : null;
+            return rows != null
+                    && rows.schema.type.isScalar()
+                    && schemaOf(entry).type.isScalar()
+                    && !rows.schema.type.hasSameStructure(schemaOf(entry).type);
+        });
+    }
+
     private boolean isStored(SchemaTypeNode type) {
         return own.roles(this::storedName).stream()
                 .filter(SchemaVersion.Role::isStored)

@@ -2,6 +2,7 @@ package dev.coracle.entities.internal.schema;
 
 import dev.coracle.entities.internal.conversion.ConversionConsistencyCheck;
 import dev.coracle.entities.internal.conversion.ConversionFacts;
+import dev.coracle.entities.internal.conversion.FunctionInputField;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter.Mode;
 import dev.coracle.entities.internal.conversion.SchemaTypeNode;
@@ -164,7 +165,16 @@ final class RoleHistory {
             satisfied.addAll(check.restoredNames);
         }
         problems.addAll(deletedDeclarationsOf(entry, satisfied, isChecked));
+        problems.addAll(changedInputsOf(entry));
         return problems;
+    }
+
+    /** Describes the fields of a schema that a deployed function would no longer receive in the same way. */
+    List<String> changedInputsOf(Entry entry) {
+        Set<FunctionInputField> fields = new SchemaNotes(entry.notes()).inputFields;
+        return fields.isEmpty() || !conversionOf(entry).problems.isEmpty()
+                ? List.of()
+                : FunctionInputField.changes(fields, conversionOf(entry));
     }
 
     /** Describes the declarations that earlier versions used for a schema, and that the running version lacks. */
@@ -319,6 +329,12 @@ final class RoleHistory {
         }
         if (conversion.problems.isEmpty()) {
             notes.addedFields.putAll(conversion.addedFields);
+        }
+        if (conversion.problems.isEmpty() && changedInputsOf(entry).isEmpty()) {
+            Set<FunctionInputField> inputFields =
+                    FunctionInputField.allIn(conversion).keySet();
+            notes.inputFields.removeIf(field -> inputFields.stream().anyMatch(field::hasSameSource));
+            notes.inputFields.addAll(inputFields);
         }
         if (entry.schemaId() == ownId && !entry.isUntagged()) {
             addFormerLayouts(notes);

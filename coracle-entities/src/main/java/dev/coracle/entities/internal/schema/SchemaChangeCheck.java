@@ -1,5 +1,6 @@
 package dev.coracle.entities.internal.schema;
 
+import dev.coracle.entities.internal.conversion.MergedTypesCheck;
 import dev.coracle.entities.internal.conversion.ReplacedField;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
 import dev.coracle.entities.internal.conversion.SchemaTypeNode;
@@ -15,8 +16,16 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Checks whether the running version of an entity type can read values that were stored with the recorded schemas. */
-record SchemaChangeCheck(RecordedSchemas recorded) {
+/**
+ * Checks whether the running version of an entity type can read values that were stored with the recorded schemas.
+ *
+ * @param mayBeBackup whether the schemas are those of a shard, which may have been restored from an old backup
+ */
+record SchemaChangeCheck(RecordedSchemas recorded, boolean mayBeBackup) {
+    SchemaChangeCheck(RecordedSchemas recorded) {
+        this(recorded, false);
+    }
+
     /** Describes each schema change that the application has not declared, and the declaration that it must add. */
     List<String> undeclaredChanges() {
         Stream<String> cycles = recorded.own.sharedMigrations.stream()
@@ -30,9 +39,26 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
                 .distinct()
                 .flatMap(role -> role.newCycles().stream());
         Stream<String> unreadable = recorded.history.entries().stream().flatMap(entry -> problemsOf(entry).stream());
-        return Stream.concat(Stream.concat(cycles, newCycles), unreadable)
+        // Retired schemas count too, because a backup could not show how a function has received their fields.
+        Stream<String> changedInputs = recorded.history.entries().stream().flatMap(entry -> {
+            RoleHistory role = recorded.historyOf(entry.role());
+            return role == null ? Stream.empty() : role.changedInputsOf(entry).stream();
+        });
+        return Stream.of(cycles, newCycles, unreadable, changedInputs, confusableMerges().stream())
+                .flatMap(problems -> problems)
                 .distinct()
                 .toList();
+    }
+
+    private List<String> confusableMerges() {
+        MergedTypesCheck check = new MergedTypesCheck(mayBeBackup);
+        for (Entry entry : recorded.history.entries()) {
+            RoleHistory role = recorded.historyOf(entry.role());
+            if (role != null && role.isPrevious(entry)) {
+                check.add(role.conversionOf(entry), entry.declarations());
+            }
+        }
+        return check.problems();
     }
 
     /**
@@ -101,6 +127,10 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
         } else {
             problems.addAll(conversion.problems);
             problems.addAll(conversion.skippedCycles);
+            if (!entry.declarations().containsAll(conversion.functions.keySet()) && recorded.convertsJdkRows()) {
+                VersionedCodec codec = Objects.requireNonNull(recorded.codecOf(entry.role()));
+                problems.addAll(codec.problemsWithoutReservedFunctions(entry, recorded.schemaOf(entry)));
+            }
             if (Objects.requireNonNull(recorded.historyOf(entry.role())).isPrevious(entry)) {
                 // The other schemas are compared with the previous one.
                 problems.addAll(conversion.forgottenRevisions);

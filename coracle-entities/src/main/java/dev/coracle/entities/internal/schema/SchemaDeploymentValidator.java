@@ -55,7 +55,7 @@ public final class SchemaDeploymentValidator {
             directory.warnUnreadable("schemas", e);
             return "";
         }
-        return describe(last, level, directory.hasRunOwnVersion());
+        return describe(new SchemaChangeCheck(last), level, directory.hasRunOwnVersion());
     }
 
     /**
@@ -71,7 +71,9 @@ public final class SchemaDeploymentValidator {
         checkedLevel = level;
         List<Long> versions = shard.history.versions();
         problem = describe(
-                shard, level, versions.contains(own.id) || (directory != null && directory.isRollbackFrom(versions)));
+                new SchemaChangeCheck(shard, true),
+                level,
+                versions.contains(own.id) || (directory != null && directory.isRollbackFrom(versions)));
         if (!problem.isEmpty() && own.isNew(problem)) {
             LOG.error("this host does not lead a shard, because {}", problem);
         }
@@ -107,8 +109,8 @@ public final class SchemaDeploymentValidator {
         return directory != null && directory.store().isAccepted();
     }
 
-    private String describe(RecordedSchemas recorded, int level, boolean isRollback) {
-        SchemaChangeCheck check = new SchemaChangeCheck(recorded);
+    private String describe(SchemaChangeCheck check, int level, boolean isRollback) {
+        RecordedSchemas recorded = check.recorded();
         List<String> undeclared = isRollback ? List.of() : check.undeclaredChanges();
         List<String> needTags = usesTags(recorded, level) ? List.of() : check.changesThatNeedTags();
         List<String> sentences = new ArrayList<>(undeclared);

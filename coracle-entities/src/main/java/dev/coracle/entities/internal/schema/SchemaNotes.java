@@ -1,5 +1,6 @@
 package dev.coracle.entities.internal.schema;
 
+import dev.coracle.entities.internal.conversion.FunctionInputField;
 import dev.coracle.entities.internal.conversion.ReplacedField;
 import dev.coracle.entities.internal.conversion.TypeLayout;
 import dev.coracle.entities.internal.format.SchemaHistory.Entry;
@@ -35,6 +36,9 @@ final class SchemaNotes {
     /** Maps a {@code Type.field} that the schema lacks to the type with which the field was added. */
     final Map<String, String> addedFields = new TreeMap<>();
 
+    /** The fields that are renamed or dropped before they reach a function. */
+    final Set<FunctionInputField> inputFields = new LinkedHashSet<>();
+
     /** The undeclared renames that the shard has accepted. */
     final Set<ReplacedField> renames = new LinkedHashSet<>();
 
@@ -56,6 +60,7 @@ final class SchemaNotes {
                 case "function/3" -> functions.put(words[1], words[2]);
                 case "added/3" -> addedFields.put(words[1], words[2]);
                 case "renamed/5" -> renames.add(new ReplacedField(words[1], words[2], words[3], words[4]));
+                case "input/5" -> inputFields.add(new FunctionInputField(words[1], words[2], words[3], words[4]));
                 case "former/2" -> formerFields.add(words[1]);
                 case "reader/3" -> readers.add(new Reader(Long.parseLong(words[1]), Long.parseLong(words[2])));
                 case "layout/4" ->
@@ -90,6 +95,9 @@ final class SchemaNotes {
         addedFields.forEach((field, type) -> notes.add("added " + field + " " + type));
         renames.forEach(field -> notes.add(
                 String.join(" ", "renamed", field.formerType(), field.formerName(), field.type(), field.name())));
+        for (FunctionInputField field : inputFields) {
+            notes.add(String.join(" ", "input", field.type(), field.name(), field.function(), field.target()));
+        }
         formerFields.forEach(field -> notes.add("former " + field));
         readers.forEach(reader -> notes.add("reader " + reader.schemaId + " " + reader.versionId));
         for (TypeLayout layout : formerLayouts) {

@@ -1,6 +1,7 @@
 package dev.coracle.entities.internal.schema;
 
 import dev.coracle.entities.internal.conversion.ConversionFacts;
+import dev.coracle.entities.internal.conversion.MergedTypesCheck;
 import dev.coracle.entities.internal.conversion.ReplacedField;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter.Mode;
@@ -62,6 +63,9 @@ public final class ShardValueReader {
         Reading reading = readingOf(codec, writer, mode);
         SchemaToSchemaValueConverter conversion =
                 reading == null ? codec.conversionFrom(writer, mode) : reading.conversion;
+        if (reading == null && !conversion.problems.isEmpty() && !recorded.convertsJdkRows()) {
+            conversion = codec.unreservedConversionFrom(writer, mode);
+        }
         refuse(reading == null ? conversion.possiblyNewer : reading.refusals);
         if (!conversion.possiblyWidened.isEmpty() && codec.equals(recorded.own.requests) && isUnknownCommand(writer)) {
             refuse(conversion.possiblyWidened);
@@ -86,6 +90,7 @@ public final class ShardValueReader {
                 .toList());
         if (readingOf(codec, writer, mode) == null) {
             refuse(conversion.possiblyOlder);
+            refuse(new MergedTypesCheck(true).add(conversion, List.of()).problems());
         }
     }
 

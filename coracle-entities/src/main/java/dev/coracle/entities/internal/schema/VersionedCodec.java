@@ -48,13 +48,40 @@ public final class VersionedCodec {
 
     /** Returns the functions for a recorded schema. A table's function stays in use if a deployment has applied it. */
     List<ValueMigration> functionsFor(SchemaHistory.Entry entry, ValueSchema writer) {
+        return hasUsedReservedFunction(entry, writer) ? allMigrations : functionsFor(writer);
+    }
+
+    /** Includes the reserved functions if a schema cannot be read without them. They may be meant for a field. */
+    private List<ValueMigration> functionsFor(ValueSchema writer) {
+        if (allMigrations.size() == migrations.size()
+                || conversionFrom(writer, Mode.LENIENT).problems.isEmpty()) {
+            return migrations;
+        }
+        List<ValueMigration> extended = allMigrations.stream()
+                .filter(function -> migrations.contains(function) || !function.widensNumber())
+                .toList();
+        SchemaToSchemaValueConverter trial = conversionFrom(writer, Mode.LENIENT, ConversionFacts.NONE, extended);
+        return trial.problems.isEmpty() ? extended : migrations;
+    }
+
+    private boolean hasUsedReservedFunction(SchemaHistory.Entry entry, ValueSchema writer) {
         return allMigrations.size() > migrations.size()
-                        && writer.type.reachableTypes().stream()
-                                .anyMatch(type ->
-                                        type.isScalar() && entry.declarations().contains(type.name))
-                        && !conversionFrom(writer, Mode.STRICT).declarations.containsAll(entry.declarations())
-                ? allMigrations
-                : migrations;
+                && writer.type.reachableTypes().stream()
+                        .anyMatch(
+                                type -> type.isScalar() && entry.declarations().contains(type.name))
+                && !conversionFrom(writer, Mode.STRICT).declarations.containsAll(entry.declarations());
+    }
+
+    /** Describes the changes for which a recorded schema would start to use a reserved function. */
+    List<String> problemsWithoutReservedFunctions(SchemaHistory.Entry entry, ValueSchema writer) {
+        return hasUsedReservedFunction(entry, writer) || functionsFor(writer).equals(migrations)
+                ? List.of()
+                : List.copyOf(conversionFrom(writer, Mode.LENIENT).problems);
+    }
+
+    /** Returns the conversion for a shard whose tables need none of the reserved functions. */
+    SchemaToSchemaValueConverter unreservedConversionFrom(ValueSchema writer, Mode mode) {
+        return conversionFrom(writer, mode, ConversionFacts.NONE, functionsFor(writer));
     }
 
     SchemaToSchemaValueConverter conversionFrom(

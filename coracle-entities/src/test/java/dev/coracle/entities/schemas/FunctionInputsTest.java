@@ -1,0 +1,149 @@
+package dev.coracle.entities.schemas;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.coracle.entities.EntityType;
+import dev.coracle.entities.SchemaRevision;
+import dev.coracle.entities.Table;
+import dev.coracle.entities.TestEntities;
+import dev.coracle.entities.schemas.AccountVersions.Decimal;
+import dev.coracle.entities.schemas.AccountVersions.Euros;
+import dev.coracle.entities.schemas.AccountVersions.Store;
+import dev.coracle.entities.schemas.AccountVersions.Wide;
+import dev.coracle.entities.schemas.SchemaRevisionTest.Second;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Checks that a function receives only the values and fields that it was written for. */
+class FunctionInputsTest {
+    record Price(long amount, int tax) {}
+
+    record Fee(long amount) {}
+
+    @SchemaRevision(2)
+    record Money(long cents) {}
+
+    interface Separate {
+        record Account(Price price, Fee fee) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        EntityType<Account> BARE = EntityType.of("accounts", Account.class, Request.class);
+    }
+
+    interface Merged {
+        record Account(Money price, Money fee) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        EntityType<Account> BARE = EntityType.of("accounts", Account.class, Request.class);
+    }
+
+    interface Enclosing {
+        @SchemaRevision(2)
+        record Account(Money price, Money fee) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        EntityType<Account> BARE = EntityType.of("accounts", Account.class, Request.class);
+    }
+
+    interface Gross {
+        @SchemaRevision(2)
+        record Account(long gross) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        EntityType<Account> BARE = EntityType.of("accounts", Account.class, Request.class);
+    }
+
+    private final RedeployableShard shard = new RedeployableShard();
+
+    @Test
+    void aLaterDropDoesNotTakeARenamedFieldFromAFunction() {
+        record AccountV1(long net) {}
+        var put = new Euros.Put(new Euros.Account(5));
+        shard.deploy(Euros.BARE).of("a").call(put).join();
+        var type = Gross.BARE.migrate(AccountV1.class, old -> new Gross.Account(old.net + 1));
+        var accounts = shard.deploy(type.renamedField(AccountV1.class, "euros", "net"));
+        assertThat(accounts.of("a").find().join()).contains(new Gross.Account(6));
+        var dropping = type.droppedField(Gross.Account.class, "euros");
+        assertThat(shard.tryDeploy(dropping)).contains(".renamedField(AccountV1.class");
+        shard.admin().migrate(progress -> {}).join();
+        assertThat(shard.tryDeploy(dropping)).contains(".renamedField(AccountV1.class");
+    }
+
+    @Test
+    void aMergeIsRefusedUntilTheEnclosingRecordIsConverted(@TempDir Path folder) throws IOException {
+        var put = new Separate.Put(new Separate.Account(new Price(5, 0), new Fee(30)));
+        shard.deploy(Separate.BARE).of("a").call(put).join();
+        var merged = Merged.BARE
+                .migrate(Price.class, Money.class, old -> new Money(old.amount * 100))
+                .migrate(Fee.class, Money.class, old -> new Money(old.amount));
+        assertThat(shard.tryDeploy(merged)).contains("enclosing record");
+        Path file = folder.resolve("accounts.schema");
+        TestEntities.checkSchema(Separate.BARE, file);
+        assertThatThrownBy(() -> TestEntities.checkSchema(merged, file)).hasMessageContaining("enclosing record");
+        var enclosing = Enclosing.BARE.migrate(
+                Separate.Account.class,
+                old -> new Enclosing.Account(new Money(old.price.amount * 100), new Money(old.fee.amount)));
+        assertReadEverywhere(enclosing, new Enclosing.Account(new Money(500), new Money(30)));
+    }
+
+    @Test
+    void aMergeWithoutRevisionsIsRefusedIfBothClassesWouldPassOneFunction() {
+        shard.deploy(Wide.BARE.tables(Table.of("fees", Long.class, Fee.class)));
+        var merged = Euros.BARE
+                .tables(Table.of("fees", Long.class, Euros.Account.class))
+                .migrate(Wide.Account.class, old -> new Euros.Account(old.amount()))
+                .migrate(Fee.class, old -> new Euros.Account(old.amount / 100));
+        assertThat(shard.tryDeploy(merged)).contains("Fee is merged");
+    }
+
+    @Test
+    void aDeployedFunctionIsNotAppliedToAnotherClass() {
+        shard.deploy(Second.TYPE.tables(Table.of("fees", Long.class, Fee.class)));
+        var merged = Second.TYPE.tables(Table.of("fees", Long.class, Second.Account.class));
+        assertThat(shard.tryDeploy(merged)).contains("Fee is merged");
+    }
+
+    @Test
+    void onlyABackupMayPassTwoClassesToOneFunction() {
+        shard.deploy(Wide.BARE.tables(Table.of("fees", Long.class, Fee.class)));
+        var merged = Second.TYPE.tables(Table.of("fees", Long.class, Second.Account.class));
+        assertThat(shard.tryDeploy(merged)).contains("Fee is merged");
+        shard.directory = new RedeployableShard.Directory();
+        assertThat(shard.tryDeploy(merged)).isEmpty();
+    }
+
+    @Test
+    void anUnchangedTableDoesNotTakeAFunctionFromAField() throws IOException {
+        Table<Long, BigDecimal> rates = Table.of("rates", Long.class, BigDecimal.class);
+        var put = new Wide.Put(new Wide.Account(150));
+        shard.deploy(Wide.BARE.tables(rates)).of("a").call(put).join();
+        var type = Decimal.BARE.migrate(Long.class, BigDecimal.class, cents -> BigDecimal.valueOf(cents, 2));
+        assertReadEverywhere(type.tables(rates), new Decimal.Account(new BigDecimal("1.50")));
+    }
+
+    private <S> void assertReadEverywhere(EntityType<S> type, S expected) throws IOException {
+        RedeployableShard imported = new RedeployableShard();
+        imported.deploy(type);
+        imported.importFile(shard.exportFile());
+        for (RedeployableShard each : List.of(shard, imported)) {
+            assertThat(each.deploy(type).of("a").find().join()).contains(expected);
+        }
+    }
+}
