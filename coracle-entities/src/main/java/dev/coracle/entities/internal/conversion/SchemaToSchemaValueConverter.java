@@ -290,7 +290,10 @@ public final class SchemaToSchemaValueConverter {
     private Step undetermined(SchemaTypeNode from, SchemaTypeNode to, Selection selection) {
         SchemaTypeNode input = selection.path().get(0).input();
         if (new MigrationSelector(from, to, migrations).hasRival(selection)) {
-            return incompatible("Several functions take " + input.describe(), DeclarationAdvice.merge(from, to));
+            return incompatible(
+                    "Several functions take the fields and the revision of " + input.describe(),
+                    "If one input is a later copy, correct its @SchemaRevision. Otherwise "
+                            + DeclarationAdvice.merge(from, to));
         }
         List<String> advice = new ArrayList<>();
         passesTrial(from, input, Mode.DECLARED_ONLY, trial -> advice.addAll(trial.problems));
