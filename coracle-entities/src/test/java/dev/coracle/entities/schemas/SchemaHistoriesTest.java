@@ -30,7 +30,7 @@ class SchemaHistoriesTest {
     /** These rare histories have functions without revisions, whose inputs have equal signatures. */
     @Test
     void similarFunctionsAreNotConfused(@TempDir Path folder) {
-        assertThat(List.of(887, 1891, 4735, 5002, 6818, 6989, 7916))
+        assertThat(List.of(887, 1891, 4735, 5002, 6818, 6989, 7916, 8021))
                 .noneMatch(seed -> LogOutputSuppressor.during(() -> fails(seed, folder)));
     }
 

@@ -645,7 +645,9 @@ public final class SchemaToSchemaValueConverter {
             // A newer version may have widened the field that the function has narrowed.
             possiblyNewer.add(DeclarationAdvice.beforeOrAfterFunction(from, to));
         }
-        if (!from.isScalar() && from.signature().equals(to.signature()) && fits(to, from, Mode.DECLARED_ONLY)) {
+        boolean resemblesResult = from.signature().equals(to.signature())
+                || (!isExact && from.fieldNames().equals(to.fieldNames()));
+        if (!from.isScalar() && resemblesResult && fits(to, from, Mode.DECLARED_ONLY)) {
             possiblyWidened.add(DeclarationAdvice.beforeOrAfterFunction(from, to));
         }
         if (from.migratedFrom.contains(to.signature())) {
