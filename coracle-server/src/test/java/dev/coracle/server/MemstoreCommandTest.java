@@ -100,7 +100,7 @@ class MemstoreCommandTest {
         // TEST-NET-1, which no machine has.
         assertThat(run("--raft-addr", "192.0.2.1:8", "--data-dir", data)).isEqualTo(1);
         assertThat(err.toString())
-                .startsWith("memstore: cannot listen: --raft-address: 192.0.2.1:8: ")
+                .startsWith("memstore: cannot listen: --raft-addr: 192.0.2.1:8: ")
                 .contains(". It must be an address of this machine, with a free port");
         assertThat(run("--raft-addr", "127.0.0.1:8", "--data-dir", data, "--dialect", "raft-rs"))
                 .isEqualTo(1);
