@@ -19,6 +19,8 @@ import dev.coracle.entities.schemas.AccountVersions.Limited;
 import dev.coracle.entities.schemas.AccountVersions.Named;
 import dev.coracle.entities.schemas.AccountVersions.Reordered;
 import dev.coracle.entities.schemas.AccountVersions.Wide;
+import dev.coracle.entities.schemas.FunctionInputsTest.Fee;
+import dev.coracle.entities.schemas.FunctionInputsTest.Money;
 import dev.coracle.entities.schemas.SchemaRevisionTest.Second;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -69,6 +71,26 @@ class EventConversionTest {
         assertThat(published(topic(Cents.Account.class))).containsExactly(new Cents.Account(500), new Cents.Account(7));
         assertThat(published(listTopic(Cents.Account.class)))
                 .containsExactly(List.of(new Cents.Account(500)), List.of(new Cents.Account(7)));
+    }
+
+    @Test
+    void twoFieldsMayAdoptAFunctionInDifferentReleases() {
+        record Before(Fee first, Fee second) {}
+        record Between(Money first, Fee second) {}
+        record After(Money first, Money second) {}
+        shard.directory.topics = List.of(topic(Before.class));
+        shard.deploy(Named.BARE);
+        byte[] event = topic(Before.class).codec().encode(new Before(new Fee(5), new Fee(3)));
+        shard.level = 10;
+        shard.deploy(Named.BARE);
+        var type = Named.BARE.migrate(Fee.class, Money.class, old -> new Money(old.amount() * 100));
+        shard.directory.topics = List.of(topic(Between.class));
+        shard.deploy(type);
+        Topic<After> last = topic(After.class);
+        shard.directory.topics = List.of(last);
+        shard.deploy(type);
+        assertThat(last.codec().decode(shard.machine.convertEvent(last, event)))
+                .isEqualTo(new After(new Money(500), new Money(300)));
     }
 
     @Test

@@ -3,12 +3,15 @@ package dev.coracle.entities.schemas;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.coracle.entities.Command;
+import dev.coracle.entities.Entity;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.SchemaRevision;
 import dev.coracle.entities.Table;
 import dev.coracle.entities.TestEntities;
 import dev.coracle.entities.schemas.AccountVersions.Decimal;
 import dev.coracle.entities.schemas.AccountVersions.Euros;
+import dev.coracle.entities.schemas.AccountVersions.Named;
 import dev.coracle.entities.schemas.AccountVersions.Store;
 import dev.coracle.entities.schemas.AccountVersions.Wide;
 import dev.coracle.entities.schemas.SchemaRevisionTest.Second;
@@ -68,6 +71,40 @@ class FunctionInputsTest {
         record Put(Account value) implements Request, Store<Account> {}
 
         EntityType<Account> BARE = EntityType.of("accounts", Account.class, Request.class);
+    }
+
+    interface OldResult {
+        record Receipt(String name, long amount) {}
+
+        sealed interface Request {}
+
+        record Pay() implements Request, Command<Fee, Receipt> {
+            @Override
+            public Receipt run(Entity<Fee> entity) {
+                return new Receipt("Ann", 5);
+            }
+        }
+
+        EntityType<Fee> BARE = EntityType.of("accounts", Fee.class, Request.class);
+    }
+
+    interface NewResult {
+        record ReceiptV1(long amount, String holder) {}
+
+        @SchemaRevision(2)
+        record Receipt(String holder) {}
+
+        sealed interface Request {}
+
+        record Pay() implements Request, Command<Fee, Receipt> {
+            @Override
+            public Receipt run(Entity<Fee> entity) {
+                return new Receipt("Ann");
+            }
+        }
+
+        EntityType<Fee> TYPE = EntityType.of("accounts", Fee.class, Request.class)
+                .migrate(ReceiptV1.class, Receipt.class, old -> new Receipt(old.holder));
     }
 
     private final RedeployableShard shard = new RedeployableShard();
@@ -136,6 +173,67 @@ class FunctionInputsTest {
         shard.deploy(Wide.BARE.tables(rates)).of("a").call(put).join();
         var type = Decimal.BARE.migrate(Long.class, BigDecimal.class, cents -> BigDecimal.valueOf(cents, 2));
         assertReadEverywhere(type.tables(rates), new Decimal.Account(new BigDecimal("1.50")));
+    }
+
+    @Test
+    void aWidenedTableDoesNotTakeAFunctionFromAField() throws IOException {
+        Table<Long, BigDecimal> rates = Table.of("rates", Long.class, BigDecimal.class);
+        var accounts = shard.deploy(Wide.BARE.tables(rates, Table.of("counts", Long.class, Integer.class)));
+        accounts.of("a").call(new Wide.Put(new Wide.Account(150))).join();
+        var type = Decimal.BARE.migrate(Long.class, BigDecimal.class, cents -> BigDecimal.valueOf(cents, 2));
+        var widened = type.tables(rates, Table.of("counts", Long.class, Long.class));
+        assertReadEverywhere(widened, new Decimal.Account(new BigDecimal("1.50")));
+    }
+
+    @Test
+    void theRenameOfARetiredResultCanBeDeletedBeforeItsFunction() {
+        shard.deploy(OldResult.BARE);
+        shard.deploy(NewResult.TYPE.renamedField(NewResult.ReceiptV1.class, "name", "holder"));
+        assertThat(shard.tryDeploy(NewResult.TYPE.tables(Table.of("fees", Long.class, Fee.class))))
+                .contains(".renamedField(ReceiptV1.class");
+        shard.admin().migrate(progress -> {}).join();
+        shard.deploy(NewResult.TYPE.tables(Table.of("fees", Long.class, Fee.class)));
+    }
+
+    @Test
+    void aBackupOfEqualClassesIsReadUnlessEachSeemsToHaveItsOwnFunction() {
+        record AccountV2(long amount, int tax) {}
+        record FeeV2(long amount, int tax) {}
+        var accounts = shard.deploy(Wide.BARE.tables(Table.of("fees", Long.class, Fee.class)));
+        accounts.of("a").call(new Wide.Put(new Wide.Account(500))).join();
+        shard.directory = new RedeployableShard.Directory();
+        var merged = Euros.BARE
+                .tables(Table.of("fees", Long.class, Euros.Account.class))
+                .migrate(Wide.Account.class, old -> new Euros.Account(old.amount() / 100));
+        var separate = merged.migrate(FeeV2.class, old -> new Euros.Account(old.amount + old.tax));
+        assertThat(shard.tryDeploy(separate)).contains("Fee is merged");
+        var restored = shard.deploy(merged.migrate(AccountV2.class, old -> new Euros.Account(old.amount + old.tax)));
+        assertThat(restored.of("a").find().join()).contains(new Euros.Account(5));
+    }
+
+    @Test
+    void classesWithSeparateFunctionsAreMergedOnlyAfterTheirValuesAreRewritten() {
+        @SchemaRevision(2)
+        record Charge(long amount) {}
+        shard.deploy(Wide.BARE.tables(Table.of("fees", Long.class, Fee.class)));
+        var separate = Second.TYPE.migrate(Fee.class, Charge.class, old -> new Charge(old.amount * 10));
+        shard.deploy(separate.tables(Table.of("fees", Long.class, Charge.class)));
+        var merged = Second.TYPE.tables(Table.of("fees", Long.class, Second.Account.class));
+        assertThat(shard.tryDeploy(merged)).contains("separate functions are merged into Account");
+        shard.admin().migrate(progress -> {}).join();
+        assertThat(shard.tryDeploy(merged)).isEmpty();
+    }
+
+    /** Released notes must stay readable: add a case instead of changing these strings. */
+    @Test
+    void theNotesOfInputsKeepTheirStoredForm() {
+        record AccountV1(long net) {}
+        shard.deploy(Named.BARE);
+        var type = Gross.BARE.migrate(AccountV1.class, old -> new Gross.Account(old.net));
+        shard.deploy(type.renamedField(AccountV1.class, "cents", "net").droppedField(AccountV1.class, "name"));
+        assertThat(shard.machine.state().schemas.recorded().history.entries())
+                .flatMap(entry -> entry.notes())
+                .contains("input Account cents 587872090ac435ff net", "input Account name 587872090ac435ff ");
     }
 
     private <S> void assertReadEverywhere(EntityType<S> type, S expected) throws IOException {

@@ -65,6 +65,13 @@ final class DeclarationAdvice {
                 + " in that function's input. If there is no enclosing record, keep the classes separate";
     }
 
+    static String earlyMerge(SchemaTypeNode to) {
+        return "Classes with separate functions are merged into " + to.name
+                + ", so their older values would pass the same function. Run `coracle entities migrate` with the"
+                + " previous version first, or convert each enclosing record with a function and a higher"
+                + " @SchemaRevision, and keep the classes in that function's input";
+    }
+
     static String beforeOrAfterFunction(SchemaTypeNode from, SchemaTypeNode to) {
         return "It is not determined whether " + from.describe() + " was written before or after its function. If"
                 + " after, deploy the version that wrote it. If before: " + directFunction(from, to);

@@ -3,6 +3,7 @@ package dev.coracle.entities.internal.conversion;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Finds distinct written classes that become one class, although a function for one could be applied to the other.
@@ -10,6 +11,7 @@ import java.util.List;
  */
 public final class MergedTypesCheck {
     private final List<TypeConversion> types = new ArrayList<>();
+    private final List<TypeConversion> olderTypes = new ArrayList<>();
     private final boolean mayBeBackup;
 
     /**
@@ -31,13 +33,38 @@ public final class MergedTypesCheck {
         return this;
     }
 
+    /** Adds the classes of a schema that precedes the other added ones, and that stored values may still have. */
+    public void addOlder(SchemaToSchemaValueConverter conversion) {
+        conversion.types().stream().filter(type -> !type.functions().isEmpty()).forEach(olderTypes::add);
+    }
+
     public List<String> problems() {
-        return types.stream()
+        Stream<String> confusable = types.stream()
                 .filter(type -> !type.functions().isEmpty())
                 .filter(type -> types.stream().anyMatch(other -> areMerged(type, other) && mayConfuse(type, other)))
-                .map(type -> DeclarationAdvice.merge(type.from(), type.to()))
-                .distinct()
-                .toList();
+                .map(type -> DeclarationAdvice.merge(type.from(), type.to()));
+        Stream<String> early = types.stream()
+                .filter(type -> mergesResultsOfFunctions(type) && hasSharedOlderFunction(type.to()))
+                .map(type -> DeclarationAdvice.earlyMerge(type.to()));
+        return Stream.concat(confusable, early).distinct().toList();
+    }
+
+    private boolean mergesResultsOfFunctions(TypeConversion type) {
+        return (type.to().isRevised() || !mayBeBackup)
+                && type.from().hasFunctions()
+                && types.stream().anyMatch(other -> other.from().hasFunctions() && areMerged(type, other));
+    }
+
+    private boolean hasSharedOlderFunction(SchemaTypeNode result) {
+        for (TypeConversion type : olderTypes) {
+            for (TypeConversion other : olderTypes) {
+                boolean sharesFunctions = type.functions().equals(other.functions());
+                if (sharesFunctions && type.to().name.equals(result.name) && areMerged(type, other)) {
+                    return true;
+                }
+            }
+        }
+        return false;
     }
 
     private static boolean areMerged(TypeConversion type, TypeConversion other) {
@@ -53,12 +80,21 @@ public final class MergedTypesCheck {
         if (!sharesFunctions && adoptsFunction(type, other.from())) {
             return true;
         }
-        boolean hasAlternative = type.converter().hasAlternative(type.from(), type.to());
+        List<SchemaTypeNode> alternatives = type.converter().alternativeInputs(type.from(), type.to());
         // Release ead0210e accepted merges without revisions, so their backups are refused only for an actual conflict.
         if (!type.to().isRevised()) {
-            return sharesFunctions && hasAlternative;
+            boolean mayBeMergedEarlier = mayBeBackup && type.from().hasSameStructure(other.from());
+            return sharesFunctions
+                    && alternatives.stream().anyMatch(input -> !mayBeMergedEarlier || isRival(type, input));
         }
-        return hasAlternative || (sharesFunctions && !mayBeBackup);
+        return !alternatives.isEmpty() || (sharesFunctions && !mayBeBackup);
+    }
+
+    /** Returns true if an input has the fields of the selected one, or if it alone is named after the written class. */
+    private static boolean isRival(TypeConversion type, SchemaTypeNode input) {
+        SchemaTypeNode selected = type.route().input();
+        String name = type.from().name;
+        return input.hasSameStructure(selected) || (input.name.contains(name) && !selected.name.contains(name));
     }
 
     /** Returns true if a class would pass a function that was deployed for the former values of another class. */

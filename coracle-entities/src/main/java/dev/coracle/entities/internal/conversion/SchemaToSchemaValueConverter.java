@@ -169,12 +169,14 @@ public final class SchemaToSchemaValueConverter {
                 .toList();
     }
 
-    /** Returns true if a type that passes a function could be confused with the input of a separate function. */
-    boolean hasAlternative(SchemaTypeNode from, SchemaTypeNode to) {
+    /** Returns the inputs of separate functions with which a type that passes a function could be confused. */
+    List<SchemaTypeNode> alternativeInputs(SchemaTypeNode from, SchemaTypeNode to) {
         Route route = routeOf(from, to);
         MigrationSelector selector = new MigrationSelector(from, to, migrations);
         return selector.alternativesTo(route.functions)
-                .anyMatch(other -> isReadableAs(from, other.input()) || isReadableAs(other.input(), route.input));
+                .map(ValueMigration::input)
+                .filter(input -> isReadableAs(from, input) || isReadableAs(input, route.input))
+                .toList();
     }
 
     /** Unlike {@link #fits}, this may be called after construction, by any thread. */

@@ -96,6 +96,12 @@ public record ValueMigration(
         return false;
     }
 
+    /** Returns true if a schema has a type with a later revision, which lists a function with this input. */
+    public boolean hasRevisedResultIn(ValueSchema schema) {
+        return schema.type.reachableTypes().stream()
+                .anyMatch(type -> type.revision > input.revision && type.migratedFrom.contains(input.signature()));
+    }
+
     /** Returns true if two functions take different classes that have the same fields. */
     boolean hasTwinInput(ValueMigration other) {
         boolean areDistinct = !input.name.equals(other.input.name) || (!equals(other) && produces(other.target.type));

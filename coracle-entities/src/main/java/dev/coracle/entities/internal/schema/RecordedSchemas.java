@@ -230,14 +230,15 @@ public final class RecordedSchemas {
                                 .anyMatch(role -> role != null && role.movesFieldsOf(type)));
     }
 
-    /** Returns true if the values of a recorded table have changed from one JDK type to another. */
+    /** Returns true if a function converts the values of a recorded table from one JDK type to another. */
     boolean convertsJdkRows() {
         return history.entries().stream().anyMatch(entry -> {
             VersionedCodec rows = entry.role().startsWith(SchemaHistory.ROW) ? codecOf(entry.role()) : null;
             return rows != null
                     && rows.schema.type.isScalar()
                     && schemaOf(entry).type.isScalar()
-                    && !rows.schema.type.hasSameStructure(schemaOf(entry).type);
+                    && !rows.schema.type.hasSameStructure(schemaOf(entry).type)
+                    && rows.conversionFrom(schemaOf(entry), Mode.STRICT).hasFunctionFor(rows.schema.type);
         });
     }
 

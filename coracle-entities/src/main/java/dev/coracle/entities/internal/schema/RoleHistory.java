@@ -7,6 +7,7 @@ import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter.Mode;
 import dev.coracle.entities.internal.conversion.SchemaTypeNode;
 import dev.coracle.entities.internal.conversion.TypeLayout;
+import dev.coracle.entities.internal.conversion.ValueMigration;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.SchemaHistory.Entry;
 import java.util.ArrayList;
@@ -170,11 +171,21 @@ final class RoleHistory {
     }
 
     /** Describes the fields of a schema that a deployed function would no longer receive in the same way. */
-    List<String> changedInputsOf(Entry entry) {
-        Set<FunctionInputField> fields = new SchemaNotes(entry.notes()).inputFields;
+    private List<String> changedInputsOf(Entry entry) {
+        return changedInputsOf(entry, new SchemaNotes(entry.notes()).inputFields);
+    }
+
+    private List<String> changedInputsOf(Entry entry, Set<FunctionInputField> fields) {
         return fields.isEmpty() || !conversionOf(entry).problems.isEmpty()
                 ? List.of()
                 : FunctionInputField.changes(fields, conversionOf(entry));
+    }
+
+    /** Describes only the changed inputs that still have a declaration. A retired schema needs none. */
+    List<String> redeclaredInputsOf(Entry entry) {
+        Set<FunctionInputField> fields = new SchemaNotes(entry.notes()).inputFields;
+        fields.removeIf(field -> !conversionOf(entry).declarations.contains(field.type() + "." + field.name()));
+        return changedInputsOf(entry, fields);
     }
 
     /** Describes the declarations that earlier versions used for a schema, and that the running version lacks. */
@@ -218,13 +229,16 @@ final class RoleHistory {
 
     /** Returns true if a type would pass the same functions as a later one, which has returned to its layout. */
     private boolean usesLaterFunction(SchemaToSchemaValueConverter conversion, SchemaNotes notes, String type) {
-        return !conversion.functionsOf(type).isEmpty()
+        List<ValueMigration> functions = conversion.functionsOf(type);
+        return !functions.isEmpty()
                 && entries.stream()
                         .filter(later -> notes.typesReplacedBy(new SchemaNotes(later.notes()).generation)
                                 .contains(type))
+                        // If a schema already has the function's result, its other fields have merely kept the type.
+                        .filter(later -> !functions.get(0).hasRevisedResultIn(schemas.apply(later)))
                         .map(this::conversionOf)
                         .anyMatch(later -> later.exactInputs.contains(type)
-                                && later.functionsOf(type).equals(conversion.functionsOf(type)));
+                                && later.functionsOf(type).equals(functions));
     }
 
     private boolean isNewerThanPrevious(SchemaNotes notes) {

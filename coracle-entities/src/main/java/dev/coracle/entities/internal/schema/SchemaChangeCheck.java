@@ -42,7 +42,7 @@ record SchemaChangeCheck(RecordedSchemas recorded, boolean mayBeBackup) {
         // Retired schemas count too, because a backup could not show how a function has received their fields.
         Stream<String> changedInputs = recorded.history.entries().stream().flatMap(entry -> {
             RoleHistory role = recorded.historyOf(entry.role());
-            return role == null ? Stream.empty() : role.changedInputsOf(entry).stream();
+            return role == null ? Stream.empty() : role.redeclaredInputsOf(entry).stream();
         });
         return Stream.of(cycles, newCycles, unreadable, changedInputs, confusableMerges().stream())
                 .flatMap(problems -> problems)
@@ -56,6 +56,8 @@ record SchemaChangeCheck(RecordedSchemas recorded, boolean mayBeBackup) {
             RoleHistory role = recorded.historyOf(entry.role());
             if (role != null && role.isPrevious(entry)) {
                 check.add(role.conversionOf(entry), entry.declarations());
+            } else if (role != null && entry.isLive()) {
+                check.addOlder(role.conversionOf(entry));
             }
         }
         return check.problems();
