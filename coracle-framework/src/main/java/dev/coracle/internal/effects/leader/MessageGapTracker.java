@@ -103,17 +103,21 @@ public final class MessageGapTracker {
     private boolean isOpen(Found gap) {
         String group = gap.ends.group();
         EffectId received = gap.ends.received().last();
+        // An acknowledgement clears the acceptance and advances the position, so read the acceptance first.
         return !received.equals(gap.ends.delivered())
-                && state.lastMessageUpTo(group, received).equals(gap.ends.delivered())
                 && !state.acceptsGap(group)
+                && state.lastMessageUpTo(group, received).equals(gap.ends.delivered())
                 && addresses.isCurrent(group, gap.recipientCluster);
     }
 
     List<Gap> list() {
         String sender = state.origin().group();
         List<Gap> gaps = new ArrayList<>();
-        found.values().removeIf(gap -> !isOpen(gap));
         found.forEach((group, gap) -> {
+            if (!isOpen(gap)) {
+                found.remove(group, gap);
+                return;
+            }
             EffectId received = gap.ends.received().last();
             gaps.add(new Gap(sender, group, gap.ends.delivered(), received, describe(gap.ends.delivered(), received)));
         });
