@@ -80,7 +80,7 @@ public final class SchemaToSchemaValueConverter {
     /** One message per function that seems to be meant for a written type, but is not applied because of its revision. */
     public final Set<String> forgottenRevisions = new LinkedHashSet<>();
 
-    /** The same messages for functions that may only have been restored, by their input's {@link TypeLayout#fields}. */
+    /** Advice to increase a revision, for functions that may only have been restored. Keyed by the input's layout. */
     public final Map<String, String> possiblyRestored = new LinkedHashMap<>();
 
     /** The functions that this conversion applies, in the form of {@link ConversionFacts#functions}. */
