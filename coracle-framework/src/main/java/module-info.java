@@ -1,5 +1,5 @@
 /** Replicated state machines on Raft, with membership changes, forwarding to the leader and linearizable reads. */
-@SuppressWarnings("module") // The entities are compiled later.
+@SuppressWarnings("module") // The modules in "exports ... to" are compiled later.
 module dev.coracle {
     requires transitive dev.coracle.node;
     requires transitive dev.coracle.codec;
@@ -17,4 +17,6 @@ module dev.coracle {
             dev.coracle.entities;
     exports dev.coracle.internal.records to
             dev.coracle.entities;
+    exports dev.coracle.internal.status to
+            dev.coracle.etcd;
 }

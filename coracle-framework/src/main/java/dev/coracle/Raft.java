@@ -21,7 +21,7 @@ import dev.coracle.internal.membership.TransferLeadershipTask;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.rpc.HungSnapshotCaptureDetector;
-import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.status.MemberAdvice;
 import dev.coracle.internal.status.SafeStopEvaluator;
 import dev.coracle.internal.verify.ClusterStateVerifier;
 import dev.coracle.node.RaftNode;
@@ -74,6 +74,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         implements Proposer<C, R>, AutoCloseable {
+    static {
+        MemberAdvice.setAccessor(member -> ((Raft<?, ?, ?>) member).advice());
+    }
+
     // Exactly one of the next two fields is non-null.
     private final @Nullable RaftMemberComponents<C, R, S> own;
     private final @Nullable UncreatedReplicaPlaceholder<C, R, S> pending;
@@ -103,11 +107,6 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> RaftBuilder<C, R, S> builder(
             S machine, Codec<C> commands, Codec<R> results) {
         return new RaftBuilder<>(machine, commands, results);
-    }
-
-    /** Returns the level (format version) of this Coracle release. */
-    public static int formatLevel() {
-        return CompatibilityVersion.LEVEL;
     }
 
     /**
@@ -619,14 +618,8 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         return engineOrRoot().context().lastBackup().time();
     }
 
-    /**
-     * Adds a sentence to the {@linkplain MemberReport#advice advice} of this member or its host, and returns an action
-     * that removes it. For Coracle's own modules; applications do not need this method.
-     */
-    public Runnable addAdvice(String text) {
-        List<String> advice = engineOrRoot().context().advice();
-        advice.add(Objects.requireNonNull(text, "text"));
-        return () -> advice.remove(text);
+    private List<String> advice() {
+        return engineOrRoot().context().advice();
     }
 
     static <T extends @Nullable Object> T await(CompletableFuture<T> future) {

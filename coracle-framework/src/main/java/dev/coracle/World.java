@@ -90,7 +90,11 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
          */
         void runToEnd(String name, Runnable task);
 
-        /** Runs a task that may wait for requests or block forever, on a thread that does not keep the JVM alive. */
+        /**
+         * Starts a background task, such as a scheduled backup, and returns without waiting for it. The task may wait
+         * for requests or block forever, so it needs its own thread, which must not keep the JVM alive. The default
+         * implementation submits the task to {@link #taskHandlers}.
+         */
         default void runDetached(Runnable task) {
             taskHandlers().execute(task);
         }

@@ -1,15 +1,15 @@
 package dev.coracle.cli;
 
-import dev.coracle.Raft;
 import dev.coracle.commands.internal.GroupedCommandList;
+import dev.coracle.internal.settings.CompatibilityVersion;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Properties;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
+import picocli.CommandLine;
 
 /** The top-level {@code coracle} command, which only dispatches to its subcommands. */
 @Command(
@@ -72,7 +72,7 @@ final class CoracleCommand implements Runnable {
             String version = CoracleCommand.class.getPackage().getImplementationVersion();
             return new String[] {
                 "coracle " + (version == null ? "(not from a jar)" : version) + " (commit "
-                        + git.getProperty("git.commit.id.abbrev", "unknown") + ", level " + Raft.formatLevel()
+                        + git.getProperty("git.commit.id.abbrev", "unknown") + ", level " + CompatibilityVersion.LEVEL
                         + ")"
             };
         }

@@ -99,7 +99,7 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                         "hosts.replicas",
                         "hosts.admin",
                         "hosts"),
-                List.of(root + ".effects", root + ".entities.internal"));
+                List.of(root + ".effects", root + ".entities.internal", root + ".etcd"));
     }
 
     static PackageOrder ofTransport(String root) {

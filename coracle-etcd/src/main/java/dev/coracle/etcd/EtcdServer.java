@@ -18,6 +18,7 @@ import dev.coracle.etcd.internal.service.KvService;
 import dev.coracle.etcd.internal.service.LeaseService;
 import dev.coracle.etcd.internal.service.LockService;
 import dev.coracle.etcd.internal.watch.WatchStream;
+import dev.coracle.internal.status.MemberAdvice;
 import dev.coracle.node.transport.DaemonThreadFactory;
 import dev.coracle.store.Store;
 import dev.coracle.transport.grpc.internal.support.ClassLoaderLeakGuard;
@@ -247,7 +248,7 @@ public final class EtcdServer implements AutoCloseable {
                 String advice = "etcd's API at " + bound + " is open without mutual TLS, so anyone who can reach it"
                         + " can read and change all keys; use an https URL with client certificates";
                 LoggerFactory.getLogger(EtcdServer.class).warn(advice);
-                adviceRemovals.add(raft.addAdvice(advice));
+                adviceRemovals.add(MemberAdvice.add(raft, advice));
             }
         }
         advertiser.advertise(

@@ -91,13 +91,4 @@ public interface SchemaRecordingStateMachine {
      * classes have been recorded in the replicated state. Queries that arrive before then must be retried.
      */
     boolean servesQueries();
-
-    /**
-     * Converts a stored event to the encoding of the codec with which it is published. Called from any thread.
-     *
-     * @throws IllegalArgumentException if the event cannot be converted
-     */
-    default byte[] convertEvent(Topic<?> topic, byte[] event) {
-        return event;
-    }
 }

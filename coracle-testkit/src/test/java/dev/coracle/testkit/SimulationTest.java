@@ -70,8 +70,6 @@ class SimulationTest {
             List.of("RaftClient.poll/2"),
             "is a part of ClusterClient.status, and only certificates make it fail",
             List.of("RaftClient.checkAdministrator/0"),
-            "only adds a text to this process's status",
-            List.of("Raft.addAdvice/1"),
             "has no deadline; the simulation learns of every stop by it",
             List.of("Raft.stopped/0"));
 

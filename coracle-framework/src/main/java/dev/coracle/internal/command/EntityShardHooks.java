@@ -1,6 +1,8 @@
 package dev.coracle.internal.command;
 
-/** Lets the state machine of an entity shard control stale queries and handovers. Called from any thread. */
+import dev.coracle.effects.Topic;
+
+/** Lets an entity shard control stale queries, handovers and the encoding of its events. Called from any thread. */
 public interface EntityShardHooks {
     /** Returns whether this replica's state is usable for a stale query. */
     boolean servesStaleQueries();
@@ -15,4 +17,11 @@ public interface EntityShardHooks {
 
     /** Lets tasks start again after a planned leadership transfer has failed. */
     void resumeTasks();
+
+    /**
+     * Converts a stored event to the encoding of the codec with which it is published.
+     *
+     * @throws IllegalArgumentException if the event cannot be converted
+     */
+    byte[] convertEvent(Topic<?> topic, byte[] event);
 }

@@ -1,10 +1,10 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.effects.Event;
-import dev.coracle.effects.SchemaRecordingStateMachine;
 import dev.coracle.effects.Topic;
 import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.command.EntityShardHooks;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
 import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.PendingEffect;
@@ -51,9 +51,7 @@ public final class EventBatchSender implements OutboxBatchSender {
      */
     public EventBatchSender(MemberConfiguration<?, ?, ?> settings, Function<String, Executor> threads, long clusterId) {
         this.publishers = settings.publishers;
-        conversion = settings.machine instanceof SchemaRecordingStateMachine machine
-                ? machine::convertEvent
-                : (topic, event) -> event;
+        conversion = settings.machine instanceof EntityShardHooks shard ? shard::convertEvent : (topic, event) -> event;
         this.threads = threads;
         this.clusterId = clusterId;
         setting = settings.name("publisher");
