@@ -216,6 +216,21 @@ public interface EntityType<S> {
     }
 
     /**
+     * Returns a copy of this entity type that declares its {@code migrate} functions to be correct for a revision of a
+     * class.
+     *
+     * <p>If a new {@link SchemaRevision} keeps the types of a record's fields, an earlier function that creates or reads
+     * the record still compiles, although it was written for the former meaning. Coracle rejects such an entity type until
+     * you have reviewed those functions and added this declaration. The declaration converts no data.
+     *
+     * @param revision the revision that {@code type} has now
+     * @throws IllegalArgumentException if {@code type} has another revision
+     */
+    default EntityType<S> reviewedMigrations(Class<?> type, int revision) {
+        return EntitySchema.of(this).declare(all -> all.reviewedMigrations(type, revision));
+    }
+
+    /**
      * Registers this entity type and its shards with a host builder.
      *
      * @param shards the number of shards, which only an {@linkplain EntityTransfer export and import} can change.

@@ -21,7 +21,8 @@ import java.lang.annotation.Target;
  * a later revision.
  *
  * <p>Increase the number in the release that adds a function. Keep it when you delete the function, and never reuse it.
- * Earlier functions that create or read the annotated class then work with its new meaning, so review them.
+ * Earlier functions that create or read the annotated class then work with its new meaning, so
+ * {@linkplain EntityType#reviewedMigrations review them}.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

@@ -239,7 +239,7 @@ class EventConversionTest {
                 .of("a")
                 .call(new Second.Put(new Second.Account(7)))
                 .join();
-        deploy(Second.TYPE, laterLevel);
+        deploy(Second.TYPE.reviewedMigrations(Second.Account.class, 2), laterLevel);
         assertThat(published(topic(Second.Account.class))).containsExactly(new Second.Account(7));
     }
 

@@ -129,7 +129,7 @@ class FunctionInputsTest {
         shard.deploy(Separate.BARE).of("a").call(put).join();
         var merged = Merged.BARE
                 .migrate(Price.class, Money.class, old -> new Money(old.amount * 100))
-                .migrate(Fee.class, Money.class, old -> new Money(old.amount));
+                .migrate(Fee.class, Money.class, old -> new Money(old.amount)).reviewedMigrations(Money.class, 2);
         assertThat(shard.tryDeploy(merged)).contains("enclosing record");
         Path file = folder.resolve("accounts.schema");
         TestEntities.checkSchema(Separate.BARE, file);
@@ -212,7 +212,7 @@ class FunctionInputsTest {
     }
 
     @Test
-    void classesWithSeparateFunctionsAreMergedOnlyAfterTheirValuesAreRewritten() {
+    void classesWithSeparateFunctionsAreMergedOnlyAfterBothFunctionsAreDeleted() {
         @SchemaRevision(2)
         record Charge(long amount) {}
         shard.deploy(Wide.BARE.tables(Table.of("fees", Long.class, Fee.class)));
@@ -221,7 +221,47 @@ class FunctionInputsTest {
         var merged = Second.TYPE.tables(Table.of("fees", Long.class, Second.Account.class));
         assertThat(shard.tryDeploy(merged)).contains("separate functions are merged into Account");
         shard.admin().migrate(progress -> {}).join();
-        assertThat(shard.tryDeploy(merged)).isEmpty();
+        assertThat(shard.tryDeploy(merged)).contains("delete both functions");
+        shard.deploy(Second.BARE.tables(Table.of("fees", Long.class, Second.Account.class)));
+    }
+
+    @Test
+    void classesWithoutRevisionsAreNotMergedWhileTheirValuesNeedSeparateFunctions() {
+        record Charge(long euros) {}
+        shard.deploy(Wide.BARE.tables(Table.of("fees", Long.class, Fee.class)));
+        var type = Euros.BARE.migrate(Wide.Account.class, old -> new Euros.Account(old.amount() / 100));
+        shard.deploy(type.migrate(Fee.class, Charge.class, old -> new Charge(old.amount))
+                .tables(Table.of("fees", Long.class, Charge.class)));
+        var merged = type.tables(Table.of("fees", Long.class, Euros.Account.class));
+        assertThat(shard.tryDeploy(merged)).contains("separate functions are merged into Account");
+    }
+
+    @Test
+    void aDeployedFunctionIsNotAppliedToAnotherClassInAnEvent() {
+        record Before(Fee fee) {}
+        record After(Second.Account fee) {}
+        shard.level = 10;
+        shard.directory.topics = List.of(AccountVersions.topic(Before.class));
+        shard.deploy(Second.TYPE);
+        shard.directory.topics = List.of(AccountVersions.topic(After.class));
+        assertThat(shard.tryDeploy(Second.TYPE)).contains("Fee is merged");
+        assertThat(shard.directory.unreadyReason).contains("Fee is merged");
+    }
+
+    @Test
+    void aTablesFunctionConvertsNoFieldInAClusterThatNeverHadTheOldTable(@TempDir Path folder) {
+        Table<Long, BigDecimal> prices = Table.of("prices", Long.class, BigDecimal.class);
+        var before = Wide.BARE.tables(prices).migrate(Long.class, BigDecimal.class, BigDecimal::new);
+        var after = Decimal.BARE.tables(prices).migrate(Long.class, BigDecimal.class, BigDecimal::new);
+        shard.deploy(before);
+        assertThat(shard.machine.state().schemas.recorded().history.entries())
+                .flatMap(entry -> entry.notes())
+                .contains("reserved d1d87c4717d527df");
+        shard.directory = new RedeployableShard.Directory();
+        assertThat(shard.tryDeploy(after)).contains("Account.amount has changed");
+        Path file = folder.resolve("accounts.schema");
+        TestEntities.checkSchema(before, file);
+        assertThatThrownBy(() -> TestEntities.checkSchema(after, file)).hasMessageContaining("amount has changed");
     }
 
     /** Released notes must stay readable: add a case instead of changing these strings. */

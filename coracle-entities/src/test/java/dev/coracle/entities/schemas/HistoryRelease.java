@@ -15,6 +15,7 @@ import dev.coracle.entities.schemas.HistoryModel.Part;
 import dev.coracle.entities.schemas.HistoryModel.Version;
 import java.lang.reflect.RecordComponent;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -163,17 +164,15 @@ public final class HistoryRelease {
 
     private void declare(Part part, boolean forgetsLatest) {
         int owner = number;
+        List<Runnable> functions = new ArrayList<>();
         Set<String> declared = new HashSet<>();
         for (int release = number; release > oldest; release--) {
             int before = release - 1;
             boolean isForgotten = forgetsLatest && release == number;
             if (model.version(release, part).change().isFunction() && !isForgotten) {
                 int target = style == Style.DIRECT ? number : owner;
-                type = type.migrate(
-                        classes.get(nameOf(part, before)),
-                        classes.get(nameOf(part, target)),
-                        old -> build(
-                                part, target, model.upgrade(parse(part, before, old), Set.of(part), before, target)));
+                // The manual asks for an order only among direct functions.
+                functions.add(style == Style.DIRECT ? 0 : functions.size(), () -> declareFunction(part, before, target));
                 owner = before;
                 declared.clear();
             }
@@ -183,6 +182,15 @@ public final class HistoryRelease {
                 }
             }
         }
+        functions.forEach(Runnable::run);
+        type = type.reviewedMigrations(classes.get(nameOf(part, number)), model.revision(part, number));
+    }
+
+    private void declareFunction(Part part, int from, int to) {
+        type = type.migrate(
+                classes.get(nameOf(part, from)),
+                classes.get(nameOf(part, to)),
+                old -> build(part, to, model.upgrade(parse(part, from, old), Set.of(part), from, to)));
     }
 
     private void declareField(Part part, int release, Field former) {

@@ -108,7 +108,7 @@ class SchemaRevisionTest {
         RedeployableShard target = new RedeployableShard();
         target.deploy(Second.BARE);
         assertThatThrownBy(() -> target.importFile(file)).hasMessageContaining(".migrate(OldAccount.class");
-        target.deploy(Second.TYPE);
+        target.deploy(Second.TYPE.reviewedMigrations(Second.Account.class, 2));
         target.importFile(file);
         assertThat(target.caller(Second.TYPE).of("a").find().join()).contains(new Second.Account(500));
     }
@@ -141,7 +141,7 @@ class SchemaRevisionTest {
                 .join();
         var annotated = Second.BARE.migrate(Small.Account.class, old -> new Second.Account(old.amount() * 100L));
         assertThat(shard.tryDeploy(annotated)).contains("from revision 1 to 2");
-        var repaired = annotated.migrate(Wide.Account.class, old -> new Second.Account(old.amount()));
+        var repaired = annotated.migrate(Wide.Account.class, old -> new Second.Account(old.amount())).reviewedMigrations(Second.Account.class, 2);
         assertThat(shard.deploy(repaired).of("a").find().join()).contains(new Second.Account(500));
     }
 
@@ -252,7 +252,9 @@ class SchemaRevisionTest {
         shard.deploy(Second.TYPE);
         shard.admin().migrate(progress -> {}).join();
         shard.deploy(Second.BARE);
-        var accounts = shard.deploy(Second.TYPE.tables(Table.of("later", Long.class, Long.class)));
+        var restored = Second.TYPE.tables(Table.of("later", Long.class, Long.class));
+        assertThat(shard.tryDeploy(restored)).contains("@SchemaRevision(3)", ".reviewedMigrations(Account.class, 2)");
+        var accounts = shard.deploy(restored.reviewedMigrations(Second.Account.class, 2));
         assertThat(accounts.of("a").find().join()).contains(new Second.Account(500));
     }
 
@@ -262,7 +264,7 @@ class SchemaRevisionTest {
         record Account(long amount) {}
         storeFirstRevision();
         for (Class<?> input : List.of(Fee.class, Account.class)) {
-            var merged = Second.TYPE.migrate(input, old -> new Second.Account(3));
+            var merged = Second.TYPE.migrate(input, old -> new Second.Account(3)).reviewedMigrations(Second.Account.class, 2);
             assertThat(shard.tryDeploy(merged)).contains("enclosing record");
         }
     }

@@ -1,5 +1,6 @@
 package dev.coracle.entities.internal.conversion;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Formats the declarations that error messages recommend. */
@@ -39,6 +40,22 @@ final class DeclarationAdvice {
                 + to.revision;
     }
 
+    static String review(List<String> otherInputs, SchemaTypeNode former, SchemaTypeNode revised) {
+        return "migrate: the functions from " + otherInputs + " create or read " + revised.name
+                + ", and may have been written before its revision " + revised.revision + ". Their results do not pass"
+                + " the function from " + former.name + ". If one returns " + revised.name + ", let it return "
+                + former.name + " instead. Otherwise make sure that they are correct for the new revision, and add "
+                + reviewed(revised);
+    }
+
+    static String possiblyRestored(SchemaTypeNode input, SchemaTypeNode to) {
+        return forgottenRevision(input, to) + ". If the stored values need no function, add " + reviewed(to);
+    }
+
+    private static String reviewed(SchemaTypeNode type) {
+        return ".reviewedMigrations(" + type.name + ".class, " + type.revision + ")";
+    }
+
     static String cycle(SchemaTypeNode from) {
         return "It is not determined whether " + from.describe() + " was written before or after the functions that"
                 + " lead back to its fields. If they are new, give each result a higher @SchemaRevision. Otherwise deploy"
@@ -68,7 +85,7 @@ final class DeclarationAdvice {
     static String earlyMerge(SchemaTypeNode to) {
         return "Classes with separate functions are merged into " + to.name
                 + ", so their older values would pass the same function. Run `coracle entities migrate` with the"
-                + " previous version first, or convert each enclosing record with a function and a higher"
+                + " previous version and delete both functions, or convert each enclosing record with a function and a higher"
                 + " @SchemaRevision, and keep the classes in that function's input";
     }
 

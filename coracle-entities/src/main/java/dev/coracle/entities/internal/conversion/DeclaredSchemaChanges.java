@@ -21,14 +21,16 @@ import org.jspecify.annotations.Nullable;
  *     types that its change does not concern
  * @param formerTables maps a table's former name to its current name, or to the empty string if the table is dropped
  * @param formerTasks maps a task type's former name to its current name, or to the empty string if the type is dropped
+ * @param reviewed the classes for whose current revision the application has reviewed its functions
  */
 public record DeclaredSchemaChanges(
         List<Consumer<SchemaTypeNode>> annotations,
         Map<String, String> formerTables,
         Map<String, String> formerTasks,
-        List<Migration> migrations) {
+        List<Migration> migrations,
+        List<Class<?>> reviewed) {
     public static final DeclaredSchemaChanges NONE =
-            new DeclaredSchemaChanges(List.of(), Map.of(), Map.of(), List.of());
+            new DeclaredSchemaChanges(List.of(), Map.of(), Map.of(), List.of(), List.of());
 
     /**
      * A function that converts the values of a former class.
@@ -87,14 +89,14 @@ public record DeclaredSchemaChanges(
     public DeclaredSchemaChanges formerTable(String formerName, String name) {
         Map<String, String> all = new TreeMap<>(formerTables);
         all.put(formerName, name);
-        return new DeclaredSchemaChanges(annotations, all, formerTasks, migrations);
+        return new DeclaredSchemaChanges(annotations, all, formerTasks, migrations, reviewed);
     }
 
     /** Declares the former name of a task type. If {@code name} is empty, the type's tasks are dropped. */
     public DeclaredSchemaChanges formerTask(String formerName, String name) {
         Map<String, String> all = new TreeMap<>(formerTasks);
         all.put(formerName, name);
-        return new DeclaredSchemaChanges(annotations, formerTables, all, migrations);
+        return new DeclaredSchemaChanges(annotations, formerTables, all, migrations, reviewed);
     }
 
     public DeclaredSchemaChanges migration(Migration migration) {
@@ -123,7 +125,7 @@ public record DeclaredSchemaChanges(
                         + " have the same simple name, fields and revision; rename one class");
             }
         }
-        return new DeclaredSchemaChanges(annotations, formerTables, formerTasks, append(migrations, migration))
+        return new DeclaredSchemaChanges(annotations, formerTables, formerTasks, append(migrations, migration), reviewed)
                 .with(type -> {
                     if (!source.isScalar() && type.name.equals(target.name) && type.hasSameStructure(target)) {
                         type.migratedFrom.add(source.signature());
@@ -133,6 +135,15 @@ public record DeclaredSchemaChanges(
                         }
                     }
                 });
+    }
+
+    public DeclaredSchemaChanges reviewedMigrations(Class<?> type, int revision) {
+        int current = NONE.typeOf(type).revision;
+        if (revision != current) {
+            throw new IllegalArgumentException("reviewedMigrations: " + type.getSimpleName() + " has revision " + current
+                    + ", not " + revision + "; review the functions that create or read it, and update or delete this declaration");
+        }
+        return new DeclaredSchemaChanges(annotations, formerTables, formerTasks, migrations, append(reviewed, type));
     }
 
     /** Returns the schema of a Java type, with its revisions and the declared schema changes. */
@@ -165,7 +176,8 @@ public record DeclaredSchemaChanges(
                             source,
                             ValueSchema.of(typeOf(migration.target)),
                             target,
-                            migration.function);
+                            migration.function,
+reviewed.contains(migration.target));
                 })
                 .toList();
         resolved.forEach(migration -> inherit(migration.target().type, resolved));
@@ -204,7 +216,7 @@ public record DeclaredSchemaChanges(
     }
 
     private DeclaredSchemaChanges with(Consumer<SchemaTypeNode> annotation) {
-        return new DeclaredSchemaChanges(append(annotations, annotation), formerTables, formerTasks, migrations);
+        return new DeclaredSchemaChanges(append(annotations, annotation), formerTables, formerTasks, migrations, reviewed);
     }
 
     static boolean describes(SchemaTypeNode type, Class<?> recordOrEnum) {

@@ -44,15 +44,17 @@ public final class MergedTypesCheck {
                 .filter(type -> types.stream().anyMatch(other -> areMerged(type, other) && mayConfuse(type, other)))
                 .map(type -> DeclarationAdvice.merge(type.from(), type.to()));
         Stream<String> early = types.stream()
-                .filter(type -> mergesResultsOfFunctions(type) && hasSharedOlderFunction(type.to()))
+                .filter(type -> types.stream().anyMatch(other -> areMerged(type, other) && hadSeparateFunctions(type, other)))
                 .map(type -> DeclarationAdvice.earlyMerge(type.to()));
         return Stream.concat(confusable, early).distinct().toList();
     }
 
-    private boolean mergesResultsOfFunctions(TypeConversion type) {
-        return (type.to().isRevised() || !mayBeBackup)
-                && type.from().hasFunctions()
-                && types.stream().anyMatch(other -> other.from().hasFunctions() && areMerged(type, other));
+    /** Returns true if the former values of both classes, which may be in a backup, would pass one class's function. */
+    private boolean hadSeparateFunctions(TypeConversion type, TypeConversion other) {
+        if (type.from().isRevised() && type.functions().isEmpty() && other.functions().isEmpty()) {
+            return other.from().isRevised() && type.to().hasFunctions();
+        }
+        return type.from().hasFunctions() && other.from().hasFunctions() && hasSharedOlderFunction(type.to());
     }
 
     private boolean hasSharedOlderFunction(SchemaTypeNode result) {

@@ -211,9 +211,14 @@ final class MigrationInference {
                         && (type.kind.equals(SchemaTypeNode.ENUM) || fits.test(field.type(), other.type())));
     }
 
-    /** Returns true if a path starts at the same version of the type as another path, or at an earlier one. */
+    /**
+     * Returns true if a path starts at the same version of the type as another path, or at an earlier one. Release
+     * ead0210e took the input with the fewest fields, so that choice must agree with the order of the declarations.
+     */
     private boolean precedes(List<ValueMigration> path, List<ValueMigration> other) {
-        return path.containsAll(other) || (!other.containsAll(path) && fits.test(startOf(path), startOf(other)));
+        boolean isDeclaredFirst = migrations.indexOf(path.get(0)) < migrations.indexOf(other.get(0));
+        int addedFields = startOf(other).fields.size() - startOf(path).fields.size();
+        return path.containsAll(other) || (!other.containsAll(path) && isDeclaredFirst && addedFields >= 0);
     }
 
     /** Returns true if the writer declared a function whose input has the same signature as this function's. */

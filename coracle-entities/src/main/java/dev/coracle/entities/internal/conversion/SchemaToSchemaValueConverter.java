@@ -80,8 +80,8 @@ public final class SchemaToSchemaValueConverter {
     /** One message per function that seems to be meant for a written type, but is not applied because of its revision. */
     public final Set<String> forgottenRevisions = new LinkedHashSet<>();
 
-    /** Advice to increase a revision, for functions that may only have been restored. Keyed by the input's layout. */
-    public final Map<String, String> possiblyRestored = new LinkedHashMap<>();
+    /** Like {@link #forgottenRevisions}, for the functions that may only have been restored. */
+    public final Set<String> possiblyRestored = new LinkedHashSet<>();
 
     /** The functions that this conversion applies, in the form of {@link ConversionFacts#functions}. */
     public final Map<String, String> functions = new TreeMap<>();
@@ -271,7 +271,7 @@ public final class SchemaToSchemaValueConverter {
         }
         migrations.stream()
                 .filter(selector::lacksNewRevision)
-                .forEach(function -> noteUnchangedRevision(from, to, function.input()));
+                .forEach(function -> noteUnchangedRevision(from, to, function));
         Selection selection = selector.select(
                 function -> fits(from, function.input(), Mode.DECLARED_ONLY) || isRecordedFor(from, function));
         if (!selection.isDetermined() || selector.hasRival(selection)) {
@@ -280,12 +280,13 @@ public final class SchemaToSchemaValueConverter {
         return selection.path().isEmpty() ? byName(from, to, owner, place) : migrate(from, to, selection.path());
     }
 
-    private void noteUnchangedRevision(SchemaTypeNode from, SchemaTypeNode to, SchemaTypeNode input) {
+    private void noteUnchangedRevision(SchemaTypeNode from, SchemaTypeNode to, ValueMigration function) {
+        SchemaTypeNode input = function.input();
         String layout = ValueMigration.layoutOf(from);
         if (from.hasFunctionUnknownTo(to) || !layout.equals(ValueMigration.layoutOf(to))) {
             forgottenRevisions.add(DeclarationAdvice.forgottenRevision(input, to));
-        } else if (!input.isRevised()) {
-            possiblyRestored.put(layout, DeclarationAdvice.forgottenRevision(input, to));
+        } else if (!function.isReviewed()) {
+            possiblyRestored.add(DeclarationAdvice.possiblyRestored(input, to));
         }
     }
 

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * An application's function that converts the values of a former type, together with the codecs of both types.
  *
  * @param input the source type, together with the declarations that it inherits from later versions of the type
+ * @param isReviewed whether the application has reviewed its functions for the revision of this function's result
  */
 public record ValueMigration(
         SchemaTypeNode input,
@@ -20,10 +21,11 @@ public record ValueMigration(
         Codec<@Nullable Object> sourceCodec,
         ValueSchema target,
         Codec<@Nullable Object> targetCodec,
-        Function<Object, ?> function) {
+        Function<Object, ?> function,
+        boolean isReviewed) {
 
     /** Identifies this function across versions by its input's revision or fields. Class names and nested records may change. */
-    String key() {
+    public String key() {
         return keyOf(input);
     }
 

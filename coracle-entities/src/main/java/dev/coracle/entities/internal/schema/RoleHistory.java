@@ -3,6 +3,7 @@ package dev.coracle.entities.internal.schema;
 import dev.coracle.entities.internal.conversion.ConversionConsistencyCheck;
 import dev.coracle.entities.internal.conversion.ConversionFacts;
 import dev.coracle.entities.internal.conversion.FunctionInputField;
+import dev.coracle.entities.internal.conversion.MergedTypesCheck;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter.Mode;
 import dev.coracle.entities.internal.conversion.SchemaTypeNode;
@@ -123,6 +124,7 @@ final class RoleHistory {
                 functions.keySet().removeAll(entry.declarations());
             }
             functions.putAll(notes.functions);
+            entry.declarations().forEach(name -> functions.computeIfAbsent(name, type -> firstFunction(entry, type)));
         } else {
             functions.putAll(notes.functions);
             functions.keySet().retainAll(entry.declarations());
@@ -140,6 +142,27 @@ final class RoleHistory {
                                 || function.isForRemovedSubtype()
                                 || function.target().type.isRevised())
                         .toList());
+    }
+
+    /**
+     * Returns the key of a type's first function for a history without notes, or null if it is unknown. The versions of a
+     * type that list the same functions all need the same next one, whose input is a copy of the last of them.
+     */
+    private @Nullable String firstFunction(Entry entry, String typeName) {
+        List<SchemaTypeNode> types = schemas.apply(entry).type.typesNamed(typeName);
+        if (types.size() != 1 || types.get(0).isScalar() || types.get(0).isRevised()) {
+            return null;
+        }
+        List<String> keys = entries.stream()
+                .filter(Entry::isLive)
+                .map(schemas)
+                .filter(schema -> schema.type.typesNamed(typeName).stream().allMatch(types.get(0)::hasSameFunctions))
+                .map(schema -> codec.conversionFrom(schema, mode))
+                .filter(conversion -> conversion.exactInputs.contains(typeName))
+                .map(conversion -> conversion.functions.getOrDefault(typeName, ConversionFacts.NO_FUNCTION))
+                .distinct()
+                .toList();
+        return keys.size() == 1 ? keys.get(0) : null;
     }
 
     /**
@@ -186,6 +209,23 @@ final class RoleHistory {
         Set<FunctionInputField> fields = new SchemaNotes(entry.notes()).inputFields;
         fields.removeIf(field -> !conversionOf(entry).declarations.contains(field.type() + "." + field.name()));
         return changedInputsOf(entry, fields);
+    }
+
+    /** Describes the types for which a new cluster would select another direct function than the recorded one. */
+    List<String> misorderedFunctionsOf(Entry entry) {
+        SchemaToSchemaValueConverter recorded = conversionOf(entry);
+        SchemaToSchemaValueConverter inferred = codec.conversionFrom(schemas.apply(entry), mode);
+        List<String> problems = new ArrayList<>();
+        for (String type : recorded.functions.keySet()) {
+            List<ValueMigration> right = recorded.functionsOf(type);
+            List<ValueMigration> wrong = inferred.functionsOf(type);
+            if (!right.containsAll(wrong) && !wrong.containsAll(right) && !inferred.exactInputs.contains(type)) {
+                problems.add("The " + type + " in an older backup or export file would pass the wrong function. Declare"
+                        + " the function from " + right.get(0).input().name + " before the one from "
+                        + wrong.get(0).input().name);
+            }
+        }
+        return problems;
     }
 
     /** Describes the declarations that earlier versions used for a schema, and that the running version lacks. */
@@ -289,6 +329,16 @@ final class RoleHistory {
         return TypeLayout.cycles(former, schemas.apply(previous), codec.schema);
     }
 
+    void addTo(MergedTypesCheck check) {
+        for (Entry entry : entries) {
+            if (isPrevious(entry)) {
+                check.add(conversionOf(entry), entry.declarations());
+            } else if (entry.isLive()) {
+                check.addOlder(conversionOf(entry));
+            }
+        }
+    }
+
     boolean hasAddedFunction() {
         return ownGeneration > 0;
     }
@@ -303,11 +353,13 @@ final class RoleHistory {
         notes.generation = ownGeneration;
         notes.readers.clear();
         notes.unknownFields.clear();
-        addFormerLayouts(notes);
+        addNotesOfCurrentSchema(notes);
         return notes.encode();
     }
 
-    private void addFormerLayouts(SchemaNotes notes) {
+    private void addNotesOfCurrentSchema(SchemaNotes notes) {
+        notes.reservedFunctions.clear();
+        notes.reservedFunctions.addAll(codec.reservedFunctionKeys());
         for (Entry entry : entries) {
             if (!entry.isUntagged()) {
                 notes.formerLayouts.addAll(new SchemaNotes(entry.notes()).formerLayouts);
@@ -351,7 +403,7 @@ final class RoleHistory {
             notes.inputFields.addAll(inputFields);
         }
         if (entry.schemaId() == ownId && !entry.isUntagged()) {
-            addFormerLayouts(notes);
+            addNotesOfCurrentSchema(notes);
         } else {
             notes.formerLayouts.clear();
         }

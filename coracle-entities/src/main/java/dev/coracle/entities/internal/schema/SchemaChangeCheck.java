@@ -4,7 +4,6 @@ import dev.coracle.entities.internal.conversion.MergedTypesCheck;
 import dev.coracle.entities.internal.conversion.ReplacedField;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
 import dev.coracle.entities.internal.conversion.SchemaTypeNode;
-import dev.coracle.entities.internal.conversion.TypeLayout;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.SchemaHistory;
 import dev.coracle.entities.internal.format.SchemaHistory.Entry;
@@ -19,11 +18,12 @@ import java.util.stream.Stream;
 /**
  * Checks whether the running version of an entity type can read values that were stored with the recorded schemas.
  *
+ * @param topics the histories of the changed topics, unless {@code recorded} contains them
  * @param mayBeBackup whether the schemas are those of a shard, which may have been restored from an old backup
  */
-record SchemaChangeCheck(RecordedSchemas recorded, boolean mayBeBackup) {
+record SchemaChangeCheck(RecordedSchemas recorded, List<RoleHistory> topics, boolean mayBeBackup) {
     SchemaChangeCheck(RecordedSchemas recorded) {
-        this(recorded, false);
+        this(recorded, List.of(), false);
     }
 
     /** Describes each schema change that the application has not declared, and the declaration that it must add. */
@@ -33,33 +33,36 @@ record SchemaChangeCheck(RecordedSchemas recorded, boolean mayBeBackup) {
                 .map(
                         function -> function.target().type.describe()
                                 + " has the same fields as the input of an earlier function, so their values cannot be told apart. Give it a higher @SchemaRevision");
-        Stream<String> newCycles = recorded.history.entries().stream()
-                .map(entry -> recorded.historyOf(entry.role()))
-                .filter(Objects::nonNull)
-                .distinct()
-                .flatMap(role -> role.newCycles().stream());
+        Stream<String> newCycles = roles().flatMap(role -> role.newCycles().stream());
         Stream<String> unreadable = recorded.history.entries().stream().flatMap(entry -> problemsOf(entry).stream());
-        // Retired schemas count too, because a backup could not show how a function has received their fields.
-        Stream<String> changedInputs = recorded.history.entries().stream().flatMap(entry -> {
+        // Retired schemas count too, because backups and export files may still have them.
+        Stream<String> misreadFiles = recorded.history.entries().stream().flatMap(entry -> {
             RoleHistory role = recorded.historyOf(entry.role());
-            return role == null ? Stream.empty() : role.redeclaredInputsOf(entry).stream();
+            return role == null
+                    ? Stream.empty()
+                    : Stream.concat(role.redeclaredInputsOf(entry).stream(), role.misorderedFunctionsOf(entry).stream());
         });
-        return Stream.of(cycles, newCycles, unreadable, changedInputs, confusableMerges().stream())
+        return Stream.of(cycles, newCycles, unreadable, misreadFiles, confusableMerges().stream())
                 .flatMap(problems -> problems)
                 .distinct()
                 .toList();
     }
 
+    /** Checks a release that changes only its events, and therefore has the previous release's version ID. */
+    List<String> undeclaredEventChanges() {
+        return topics.isEmpty() || recorded.history.current() != recorded.own.id ? List.of() : confusableMerges();
+    }
+
+    private Stream<RoleHistory> roles() {
+        return recorded.history.entries().stream()
+                .map(entry -> recorded.historyOf(entry.role()))
+                .filter(Objects::nonNull)
+                .distinct();
+    }
+
     private List<String> confusableMerges() {
         MergedTypesCheck check = new MergedTypesCheck(mayBeBackup);
-        for (Entry entry : recorded.history.entries()) {
-            RoleHistory role = recorded.historyOf(entry.role());
-            if (role != null && role.isPrevious(entry)) {
-                check.add(role.conversionOf(entry), entry.declarations());
-            } else if (role != null && entry.isLive()) {
-                check.addOlder(role.conversionOf(entry));
-            }
-        }
+        Stream.concat(roles(), topics.stream()).forEach(role -> role.addTo(check));
         return check.problems();
     }
 
@@ -129,19 +132,18 @@ record SchemaChangeCheck(RecordedSchemas recorded, boolean mayBeBackup) {
         } else {
             problems.addAll(conversion.problems);
             problems.addAll(conversion.skippedCycles);
-            if (!entry.declarations().containsAll(conversion.functions.keySet()) && recorded.convertsJdkRows()) {
+            Set<String> reserved = new SchemaNotes(entry.notes()).reservedFunctions;
+            if (!entry.declarations().containsAll(conversion.functions.keySet())
+                    && (recorded.convertsJdkRows() || conversion.functions.values().stream().anyMatch(reserved::contains))) {
                 VersionedCodec codec = Objects.requireNonNull(recorded.codecOf(entry.role()));
                 problems.addAll(codec.problemsWithoutReservedFunctions(entry, recorded.schemaOf(entry)));
             }
             if (Objects.requireNonNull(recorded.historyOf(entry.role())).isPrevious(entry)) {
                 // The other schemas are compared with the previous one.
                 problems.addAll(conversion.forgottenRevisions);
-                conversion.possiblyRestored.forEach((input, problem) -> {
-                    // A history without functions may have begun after the first revision.
-                    if (new SchemaNotes(entry.notes()).generation > 0 && !hasRecordedLayout(input)) {
-                        problems.add(problem);
-                    }
-                });
+                if (!entry.isUntagged()) {
+                    problems.addAll(conversion.possiblyRestored);
+                }
             }
             if (table != null && sharesFunction(entry, conversion)) {
                 SchemaTypeNode current = Objects.requireNonNull(recorded.codecOf(entry.role())).schema.type;
@@ -185,15 +187,6 @@ record SchemaChangeCheck(RecordedSchemas recorded, boolean mayBeBackup) {
                         .filter(Objects::nonNull)
                         .anyMatch(other ->
                                 (hasJdkResult || !other.exactInputs.isEmpty()) && other.sharesFunctionWith(conversion));
-    }
-
-    private boolean hasRecordedLayout(String fields) {
-        List<TypeLayout> layouts = new ArrayList<>();
-        for (Entry entry : recorded.history.entries()) {
-            layouts.addAll(TypeLayout.allIn(recorded.schemaOf(entry)));
-            layouts.addAll(new SchemaNotes(entry.notes()).formerLayouts);
-        }
-        return layouts.stream().anyMatch(layout -> layout.fields().equals(fields));
     }
 
     private boolean mayShareFunction(Entry entry) {

@@ -71,7 +71,7 @@ public final class SchemaDeploymentValidator {
         checkedLevel = level;
         List<Long> versions = shard.history.versions();
         problem = describe(
-                new SchemaChangeCheck(shard, true),
+                new SchemaChangeCheck(shard, events.changedTopics(), true),
                 level,
                 versions.contains(own.id) || (directory != null && directory.isRollbackFrom(versions)));
         if (!problem.isEmpty() && own.isNew(problem)) {
@@ -79,7 +79,8 @@ public final class SchemaDeploymentValidator {
         }
         if (directory != null && problem.isEmpty()) {
             directory.record(shard.history);
-        } else if (directory != null && !directory.hasRunOwnVersion()) {
+        } else if (directory != null && (!directory.hasRunOwnVersion() || shard.history.current() == own.id)) {
+            // A release that changes only its events keeps the version ID, but its rollout must stop too.
             directory.store().setUnreadyReason(problem);
         }
         return problem;
@@ -111,7 +112,7 @@ public final class SchemaDeploymentValidator {
 
     private String describe(SchemaChangeCheck check, int level, boolean isRollback) {
         RecordedSchemas recorded = check.recorded();
-        List<String> undeclared = isRollback ? List.of() : check.undeclaredChanges();
+        List<String> undeclared = isRollback ? check.undeclaredEventChanges() : check.undeclaredChanges();
         List<String> needTags = usesTags(recorded, level) ? List.of() : check.changesThatNeedTags();
         List<String> sentences = new ArrayList<>(undeclared);
         if (!needTags.isEmpty()) {

@@ -39,7 +39,8 @@ final class SchemaFileHistory {
             boolean isCurrent =
                     roles.stream().anyMatch(role -> role.name().equals(entry.role()) && role.schema().id == schema.id);
             isNeeded |= !isCurrent || !Arrays.equals(schema.bytes, schema.shape);
-            isNeeded |= !new SchemaNotes(entry.notes()).formerLayouts.isEmpty();
+            SchemaNotes notes = new SchemaNotes(entry.notes());
+isNeeded |= !notes.formerLayouts.isEmpty() || !notes.reservedFunctions.isEmpty();
             Map<String, String> tables = new TreeMap<>(recorded.history.tables());
             tables.values().removeIf(stored -> !stored.equals(RecordedSchemas.tableOf(entry.role())));
             text.append(isCurrent ? CURRENT : EARLIER)

@@ -51,6 +51,9 @@ final class SchemaNotes {
     /** The layouts of the role's other schemas, including retired ones. Only the current schema lists them. */
     final Set<TypeLayout> formerLayouts = new LinkedHashSet<>();
 
+    /** The keys of the functions that were reserved for tables while this schema was the current one. */
+    final Set<String> reservedFunctions = new TreeSet<>();
+
     SchemaNotes(List<String> notes) {
         for (String note : notes) {
             String[] words = note.split(" ", -1);
@@ -62,6 +65,7 @@ final class SchemaNotes {
                 case "renamed/5" -> renames.add(new ReplacedField(words[1], words[2], words[3], words[4]));
                 case "input/5" -> inputFields.add(new FunctionInputField(words[1], words[2], words[3], words[4]));
                 case "former/2" -> formerFields.add(words[1]);
+                case "reserved/2" -> reservedFunctions.add(words[1]);
                 case "reader/3" -> readers.add(new Reader(Long.parseLong(words[1]), Long.parseLong(words[2])));
                 case "layout/4" ->
                     formerLayouts.add(new TypeLayout(
@@ -99,6 +103,7 @@ final class SchemaNotes {
             notes.add(String.join(" ", "input", field.type(), field.name(), field.function(), field.target()));
         }
         formerFields.forEach(field -> notes.add("former " + field));
+        reservedFunctions.forEach(key -> notes.add("reserved " + key));
         readers.forEach(reader -> notes.add("reader " + reader.schemaId + " " + reader.versionId));
         for (TypeLayout layout : formerLayouts) {
             notes.add("layout " + layout.fields() + " " + layout.order() + " " + String.join(",", layout.functions()));

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.coracle.effects.Topic;
 import dev.coracle.entities.Command;
 import dev.coracle.entities.internal.conversion.DeclaredSchemaChanges;
+import dev.coracle.entities.internal.conversion.MigrationReviewCheck;
 import dev.coracle.entities.internal.conversion.SchemaTypeNode;
 import dev.coracle.entities.internal.conversion.ValueMigration;
 import dev.coracle.entities.internal.conversion.ValueSchema;
@@ -88,6 +89,7 @@ public final class SchemaVersion {
 
     SchemaVersion(EntitySchema<?> type, DeclaredSchemaChanges declarations, List<Topic<?>> topics) {
         List<ValueMigration> migrations = declarations.resolveMigrations();
+        MigrationReviewCheck.requireReviewed(migrations);
         this.declarations = declarations;
         sharedMigrations = new ArrayList<>(migrations);
         type.listedTables()

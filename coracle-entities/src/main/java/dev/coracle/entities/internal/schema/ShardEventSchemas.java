@@ -200,6 +200,15 @@ public final class ShardEventSchemas {
                 .toList();
     }
 
+    /** Returns the histories of the topics for which the running version has a new schema. */
+    List<RoleHistory> changedTopics() {
+        Stored known = stored;
+        return topics.entrySet().stream()
+                .map(topic -> known.of(topic.getKey(), topic.getValue()).history)
+.filter(history -> history.previous != null && history.find(history.ownId) == null)
+                .toList();
+    }
+
     /** Returns the stored form of an encoded event. */
     public byte[] tag(Topic<?> topic, byte[] event) {
         VersionedCodec codec = isOnHost && event.length > 0 ? own.eventsOf(topic) : null;

@@ -18,11 +18,12 @@ final class TopicHistory {
     /** The ID in the tags of the running version's events. A schema that returns with a new meaning gets a new ID. */
     final long ownId;
 
+    final RoleHistory history;
+
     private final String topic;
     private final List<Entry> entries;
     private final Map<Long, ValueSchema> schemas;
     private final VersionedCodec codec;
-    private final RoleHistory history;
     private final DeferredSchemaCheck check;
     private final Map<Long, SchemaToSchemaValueConverter> checked = new ConcurrentHashMap<>();
 

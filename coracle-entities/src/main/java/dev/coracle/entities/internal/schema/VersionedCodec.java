@@ -64,6 +64,13 @@ public final class VersionedCodec {
         return trial.problems.isEmpty() ? extended : migrations;
     }
 
+    List<String> reservedFunctionKeys() {
+        return allMigrations.stream()
+                .filter(function -> !migrations.contains(function))
+                .map(ValueMigration::key)
+                .toList();
+    }
+
     private boolean hasUsedReservedFunction(SchemaHistory.Entry entry, ValueSchema writer) {
         return allMigrations.size() > migrations.size()
                 && writer.type.reachableTypes().stream()

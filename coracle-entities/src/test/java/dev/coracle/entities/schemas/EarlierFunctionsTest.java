@@ -1,0 +1,124 @@
+package dev.coracle.entities.schemas;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.coracle.entities.EntityType;
+import dev.coracle.entities.SchemaRevision;
+import dev.coracle.entities.schemas.AccountVersions.Cents;
+import dev.coracle.entities.schemas.AccountVersions.Limited;
+import dev.coracle.entities.schemas.AccountVersions.Store;
+import dev.coracle.entities.schemas.AccountVersions.Wide;
+import dev.coracle.entities.schemas.FunctionInputsTest.Enclosing;
+import dev.coracle.entities.schemas.FunctionInputsTest.Fee;
+import dev.coracle.entities.schemas.FunctionInputsTest.Money;
+import dev.coracle.entities.schemas.SchemaRevisionTest.Second;
+import dev.coracle.entities.schemas.SchemaRevisionTest.Third;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Checks that the oldest values pass the right functions after a record has changed again. */
+class EarlierFunctionsTest {
+    interface SameFields {
+        @SchemaRevision(3)
+        record Account(long amount) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        EntityType<Account> TYPE = EntityType.of("accounts", Account.class, Request.class)
+                .migrate(Second.Account.class, old -> new Account(old.amount() + 1));
+    }
+
+    interface Graded {
+        record Account(long amount, String grade) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        EntityType<Account> TYPE = EntityType.of("accounts", Account.class, Request.class)
+                .migrate(Limited.Account.class, old -> new Account(old.amount() * 100, "A"));
+    }
+
+    private static final EntityType<Cents.Account> OLDEST_FIRST = Cents.BARE
+            .migrate(Limited.Account.class, old -> new Cents.Account(old.amount() * 100))
+            .migrate(Graded.Account.class, old -> new Cents.Account(old.amount));
+    private static final EntityType<Cents.Account> NEWEST_FIRST = Cents.BARE
+            .migrate(Graded.Account.class, old -> new Cents.Account(old.amount))
+            .migrate(Limited.Account.class, old -> new Cents.Account(old.amount() * 100));
+
+    private final RedeployableShard shard = new RedeployableShard();
+
+    EarlierFunctionsTest() {
+        shard.deploy(Wide.BARE).of("a").call(new Wide.Put(new Wide.Account(5))).join();
+    }
+
+    @Test
+    void anUneditedFunctionCannotSkipARevisionThatKeepsTheFields() {
+        shard.deploy(Second.TYPE);
+        var unedited = SameFields.TYPE.migrate(Wide.Account.class, old -> new SameFields.Account(old.amount() * 100));
+        assertThatThrownBy(() -> shard.deploy(unedited)).hasMessageContaining(".reviewedMigrations(Account.class, 3)");
+        var chained = SameFields.TYPE.migrate(
+                Wide.Account.class, Second.Account.class, old -> new Second.Account(old.amount() * 100));
+        var direct = SameFields.TYPE
+                .migrate(Wide.Account.class, old -> new SameFields.Account(old.amount() * 100 + 1))
+                .reviewedMigrations(SameFields.Account.class, 3);
+        for (var type : List.of(chained, direct)) {
+            assertThat(shard.deploy(type).of("a").find().join()).contains(new SameFields.Account(501));
+        }
+    }
+
+    @Test
+    void aDirectFunctionNeedsNoReviewIfItHadToBeEdited() {
+        shard.deploy(Second.TYPE);
+        var direct = Third.TYPE.migrate(Wide.Account.class, old -> new Third.Account(old.amount() * 100, 1000));
+        assertThat(shard.deploy(direct).of("a").find().join()).contains(new Third.Account(500, 1000));
+    }
+
+    @Test
+    void theFunctionsOfEnclosingRecordsNeedAReviewForEachRevision() {
+        record AccountV1(Money amount) {}
+        var creating = Enclosing.BARE.migrate(Wide.Account.class, old -> null);
+        var reading = Second.BARE.migrate(AccountV1.class, old -> null);
+        for (EntityType<?> type : List.of(creating, reading)) {
+            var revised = type.migrate(Fee.class, Money.class, old -> new Money(old.amount() * 100));
+            assertThatThrownBy(() -> shard.deploy(revised)).hasMessageContaining(".reviewedMigrations(Money.class, 2)");
+            assertThatThrownBy(() -> revised.reviewedMigrations(Money.class, 1)).hasMessageContaining("has revision 2");
+            new RedeployableShard().deploy(revised.reviewedMigrations(Money.class, 2));
+        }
+    }
+
+    @Test
+    void aFileThatFitsTwoDirectFunctionsPassesTheFirstOne() throws IOException {
+        RedeployableShard imported = new RedeployableShard();
+        imported.deploy(OLDEST_FIRST);
+        imported.importFile(shard.exportFile());
+        for (RedeployableShard each : List.of(shard, imported)) {
+            assertThat(each.deploy(OLDEST_FIRST).of("a").find().join()).contains(new Cents.Account(500));
+        }
+    }
+
+    @Test
+    void anOrderThatWouldMisreadAFileIsRefused() {
+        shard.deploy(Limited.BARE);
+        shard.deploy(Graded.TYPE);
+        assertThat(shard.tryDeploy(NEWEST_FIRST)).contains("would pass the wrong function");
+        shard.admin().migrate(progress -> {}).join();
+        assertThat(shard.tryDeploy(NEWEST_FIRST)).contains("would pass the wrong function");
+        assertThat(shard.deploy(OLDEST_FIRST).of("a").find().join()).contains(new Cents.Account(500));
+    }
+
+    @Test
+    void aHistoryWithoutNotesShowsTheOrderOfDirectFunctions() {
+        shard.deploy(Limited.BARE);
+        shard.deploy(Graded.TYPE);
+        shard.directory.isAccepted = true;
+        shard.deploy(NEWEST_FIRST);
+        shard.directory.isAccepted = false;
+        shard.removeNotes("");
+        assertThat(shard.deploy(NEWEST_FIRST).of("a").find().join()).contains(new Cents.Account(500));
+    }
+}
