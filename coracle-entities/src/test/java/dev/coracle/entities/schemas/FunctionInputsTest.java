@@ -129,7 +129,8 @@ class FunctionInputsTest {
         shard.deploy(Separate.BARE).of("a").call(put).join();
         var merged = Merged.BARE
                 .migrate(Price.class, Money.class, old -> new Money(old.amount * 100))
-                .migrate(Fee.class, Money.class, old -> new Money(old.amount)).reviewedMigrations(Money.class, 2);
+                .migrate(Fee.class, Money.class, old -> new Money(old.amount))
+                .reviewedMigrations(Money.class, 2);
         assertThat(shard.tryDeploy(merged)).contains("enclosing record");
         Path file = folder.resolve("accounts.schema");
         TestEntities.checkSchema(Separate.BARE, file);

@@ -172,7 +172,8 @@ public final class HistoryRelease {
             if (model.version(release, part).change().isFunction() && !isForgotten) {
                 int target = style == Style.DIRECT ? number : owner;
                 // The manual asks for an order only among direct functions.
-                functions.add(style == Style.DIRECT ? 0 : functions.size(), () -> declareFunction(part, before, target));
+                functions.add(
+                        style == Style.DIRECT ? 0 : functions.size(), () -> declareFunction(part, before, target));
                 owner = before;
                 declared.clear();
             }

@@ -141,7 +141,9 @@ class SchemaRevisionTest {
                 .join();
         var annotated = Second.BARE.migrate(Small.Account.class, old -> new Second.Account(old.amount() * 100L));
         assertThat(shard.tryDeploy(annotated)).contains("from revision 1 to 2");
-        var repaired = annotated.migrate(Wide.Account.class, old -> new Second.Account(old.amount())).reviewedMigrations(Second.Account.class, 2);
+        var repaired = annotated
+                .migrate(Wide.Account.class, old -> new Second.Account(old.amount()))
+                .reviewedMigrations(Second.Account.class, 2);
         assertThat(shard.deploy(repaired).of("a").find().join()).contains(new Second.Account(500));
     }
 
@@ -264,7 +266,9 @@ class SchemaRevisionTest {
         record Account(long amount) {}
         storeFirstRevision();
         for (Class<?> input : List.of(Fee.class, Account.class)) {
-            var merged = Second.TYPE.migrate(input, old -> new Second.Account(3)).reviewedMigrations(Second.Account.class, 2);
+            var merged = Second.TYPE
+                    .migrate(input, old -> new Second.Account(3))
+                    .reviewedMigrations(Second.Account.class, 2);
             assertThat(shard.tryDeploy(merged)).contains("enclosing record");
         }
     }

@@ -125,7 +125,8 @@ public record DeclaredSchemaChanges(
                         + " have the same simple name, fields and revision; rename one class");
             }
         }
-        return new DeclaredSchemaChanges(annotations, formerTables, formerTasks, append(migrations, migration), reviewed)
+        return new DeclaredSchemaChanges(
+                        annotations, formerTables, formerTasks, append(migrations, migration), reviewed)
                 .with(type -> {
                     if (!source.isScalar() && type.name.equals(target.name) && type.hasSameStructure(target)) {
                         type.migratedFrom.add(source.signature());
@@ -140,8 +141,9 @@ public record DeclaredSchemaChanges(
     public DeclaredSchemaChanges reviewedMigrations(Class<?> type, int revision) {
         int current = NONE.typeOf(type).revision;
         if (revision != current) {
-            throw new IllegalArgumentException("reviewedMigrations: " + type.getSimpleName() + " has revision " + current
-                    + ", not " + revision + "; review the functions that create or read it, and update or delete this declaration");
+            throw new IllegalArgumentException(
+                    "reviewedMigrations: " + type.getSimpleName() + " has revision " + current + ", not " + revision
+                            + "; review the functions that create or read it, and update or delete this declaration");
         }
         return new DeclaredSchemaChanges(annotations, formerTables, formerTasks, migrations, append(reviewed, type));
     }
@@ -177,7 +179,7 @@ public record DeclaredSchemaChanges(
                             ValueSchema.of(typeOf(migration.target)),
                             target,
                             migration.function,
-reviewed.contains(migration.target));
+                            reviewed.contains(migration.target));
                 })
                 .toList();
         resolved.forEach(migration -> inherit(migration.target().type, resolved));
@@ -216,7 +218,8 @@ reviewed.contains(migration.target));
     }
 
     private DeclaredSchemaChanges with(Consumer<SchemaTypeNode> annotation) {
-        return new DeclaredSchemaChanges(append(annotations, annotation), formerTables, formerTasks, migrations, reviewed);
+        return new DeclaredSchemaChanges(
+                append(annotations, annotation), formerTables, formerTasks, migrations, reviewed);
     }
 
     static boolean describes(SchemaTypeNode type, Class<?> recordOrEnum) {

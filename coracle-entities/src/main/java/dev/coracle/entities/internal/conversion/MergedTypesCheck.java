@@ -44,14 +44,17 @@ public final class MergedTypesCheck {
                 .filter(type -> types.stream().anyMatch(other -> areMerged(type, other) && mayConfuse(type, other)))
                 .map(type -> DeclarationAdvice.merge(type.from(), type.to()));
         Stream<String> early = types.stream()
-                .filter(type -> types.stream().anyMatch(other -> areMerged(type, other) && hadSeparateFunctions(type, other)))
+                .filter(type ->
+                        types.stream().anyMatch(other -> areMerged(type, other) && hadSeparateFunctions(type, other)))
                 .map(type -> DeclarationAdvice.earlyMerge(type.to()));
         return Stream.concat(confusable, early).distinct().toList();
     }
 
     /** Returns true if the former values of both classes, which may be in a backup, would pass one class's function. */
     private boolean hadSeparateFunctions(TypeConversion type, TypeConversion other) {
-        if (type.from().isRevised() && type.functions().isEmpty() && other.functions().isEmpty()) {
+        if (type.from().isRevised()
+                && type.functions().isEmpty()
+                && other.functions().isEmpty()) {
             return other.from().isRevised() && type.to().hasFunctions();
         }
         return type.from().hasFunctions() && other.from().hasFunctions() && hasSharedOlderFunction(type.to());

@@ -65,23 +65,8 @@ public final class SchemaToSchemaValueConverter {
     /** The fields that were replaced in their position, whether or not a rename is assumed. */
     public final Set<ReplacedField> replacedFields = new LinkedHashSet<>();
 
-    /** One message per type that may have passed a function which the reader lacks. Only a shard's history can tell. */
-    public final Set<String> possiblyNewer = new LinkedHashSet<>();
-
-    /** One message per type that passes a narrowing function, but may instead be a widened copy of its result. */
-    public final Set<String> possiblyWidened = new LinkedHashSet<>();
-
-    /** One message per type that is converted by name, but also fits a function's input. */
-    public final Set<String> possiblyOlder = new LinkedHashSet<>();
-
-    /** One message per type that may precede functions which have led back to its fields, and which are not applied. */
-    public final Set<String> skippedCycles = new LinkedHashSet<>();
-
-    /** One message per function that seems to be meant for a written type, but is not applied because of its revision. */
-    public final Set<String> forgottenRevisions = new LinkedHashSet<>();
-
-    /** Like {@link #forgottenRevisions}, for the functions that may only have been restored. */
-    public final Set<String> possiblyRestored = new LinkedHashSet<>();
+    public final MigrationAmbiguities ambiguities =
+            new MigrationAmbiguities((from, to) -> fits(from, to, Mode.DECLARED_ONLY));
 
     /** The functions that this conversion applies, in the form of {@link ConversionFacts#functions}. */
     public final Map<String, String> functions = new TreeMap<>();
@@ -271,23 +256,13 @@ public final class SchemaToSchemaValueConverter {
         }
         migrations.stream()
                 .filter(selector::lacksNewRevision)
-                .forEach(function -> noteUnchangedRevision(from, to, function));
+                .forEach(function -> ambiguities.noteUnchangedRevision(from, to, function));
         Selection selection = selector.select(
                 function -> fits(from, function.input(), Mode.DECLARED_ONLY) || isRecordedFor(from, function));
         if (!selection.isDetermined() || selector.hasRival(selection)) {
             return undetermined(from, to, selection);
         }
         return selection.path().isEmpty() ? byName(from, to, owner, place) : migrate(from, to, selection.path());
-    }
-
-    private void noteUnchangedRevision(SchemaTypeNode from, SchemaTypeNode to, ValueMigration function) {
-        SchemaTypeNode input = function.input();
-        String layout = ValueMigration.layoutOf(from);
-        if (from.hasFunctionUnknownTo(to) || !layout.equals(ValueMigration.layoutOf(to))) {
-            forgottenRevisions.add(DeclarationAdvice.forgottenRevision(input, to));
-        } else if (!function.isReviewed()) {
-            possiblyRestored.add(DeclarationAdvice.possiblyRestored(input, to));
-        }
     }
 
     private Step undetermined(SchemaTypeNode from, SchemaTypeNode to, Selection selection) {
@@ -315,21 +290,25 @@ public final class SchemaToSchemaValueConverter {
             return undetermined(from, to, selection);
         }
         if (inference.skipsCycle(selection.path())) {
-            skippedCycles.add(DeclarationAdvice.cycle(from));
+            ambiguities.skippedCycles.add(DeclarationAdvice.cycle(from));
         }
         if (!selection.path().isEmpty()) {
-            noteIfAmbiguous(from, to, selection.path().get(0).input());
+            SchemaTypeNode input = selection.path().get(0).input();
+            ambiguities.noteIfAmbiguous(from, to, input);
+            if (input.hasFunctionUnknownTo(from) && inference(from, input).mayPrecedeFunction()) {
+                ambiguities.possiblyOlder.add(DeclarationAdvice.beforeOrAfterFunction(from, to));
+            }
             return migrate(from, to, selection.path());
         }
         if (inference.mayPrecedeFunction()) {
-            possiblyOlder.add(DeclarationAdvice.beforeOrAfterFunction(from, to));
+            ambiguities.possiblyOlder.add(DeclarationAdvice.beforeOrAfterFunction(from, to));
         }
         isComplete &= !to.hasFunctionUnknownTo(from);
         if (!to.isRevised() && isOutdated(from, to)) {
             passesTrial(from, to, mode, trial -> problems.addAll(trial.problems));
             return migratedByNewerVersion(place);
         }
-        noteIfPossiblyNewer(from, to);
+        ambiguities.noteIfPossiblyNewer(from, to);
         return byName(from, to, owner, place);
     }
 
@@ -354,23 +333,6 @@ public final class SchemaToSchemaValueConverter {
                 || (from.hasFunctionUnknownTo(to)
                         && from.kind.equals(to.kind)
                         && (from.isMigratedFrom(to) || !fits(from, to, mode)));
-    }
-
-    private void noteIfPossiblyNewer(SchemaTypeNode from, SchemaTypeNode to) {
-        boolean mayBeInput = from.mayBeMigratedFrom(to);
-        boolean mayBeNextOutput = from.hasFunctions()
-                && from.migratedFrom.contains(to.signature())
-                && (!from.fieldNames().equals(to.fieldNames())
-                        || !ValueMigration.keyOf(from).equals(ValueMigration.keyOf(to))
-                        || (to.hasAmbiguousSignature() && !fits(from, to, Mode.DECLARED_ONLY)));
-        if (!to.isRevised()
-                && from.kind.equals(to.kind)
-                && (mayBeInput || mayBeNextOutput)
-                && !from.hasSameStructure(to)) {
-            possiblyNewer.add(from.describe()
-                    + " may have been migrated by a newer version. Finish the upgrade, or restore the migrate declaration for "
-                    + to.name);
-        }
     }
 
     private Step migratedByNewerVersion(String place) {
@@ -627,39 +589,6 @@ public final class SchemaToSchemaValueConverter {
             problems.add(DeclarationAdvice.removedOption(name, from, to));
         }
         return value -> fail(to.name + " has no " + name + " in this version");
-    }
-
-    private void noteIfAmbiguous(SchemaTypeNode from, SchemaTypeNode to, SchemaTypeNode input) {
-        boolean isExact = from.isDescribedBy(input, to);
-        if (!isExact && !from.isScalar() && fits(from, to, Mode.DECLARED_ONLY) && fits(to, from, Mode.DECLARED_ONLY)) {
-            possiblyNewer.add(DeclarationAdvice.beforeOrAfterFunction(from, to));
-        } else if (!isExact && from.hasFunctionUnknownTo(input)) {
-            noteIfPossiblyNewer(from, to);
-        }
-        if (!to.isRevised()
-                && to.fieldNames().stream().anyMatch(name -> input.field(name) == null && from.hadField(name))) {
-            // A newer version may have dropped or renamed the field that the function has added.
-            possiblyNewer.add(DeclarationAdvice.beforeOrAfterFunction(from, to));
-        }
-        if (!to.isRevised()
-                && from.fieldNames().equals(to.fieldNames())
-                && !from.fieldNames().equals(input.fieldNames())
-                && from.signature().equals(input.signature())) {
-            // A newer version may have widened the field that the function has narrowed.
-            possiblyNewer.add(DeclarationAdvice.beforeOrAfterFunction(from, to));
-        }
-        boolean resemblesResult = from.signature().equals(to.signature())
-                || (!isExact && from.fieldNames().equals(to.fieldNames()));
-        if (!from.isScalar() && resemblesResult && fits(to, from, Mode.DECLARED_ONLY)) {
-            possiblyWidened.add(DeclarationAdvice.beforeOrAfterFunction(from, to));
-        }
-        if (from.migratedFrom.contains(to.signature())) {
-            // A newer version may have converted the reader's type back to the layout of this function's input.
-            noteIfPossiblyNewer(from, to);
-        }
-        if (input.hasFunctionUnknownTo(from) && inference(from, input).mayPrecedeFunction()) {
-            possiblyOlder.add(DeclarationAdvice.beforeOrAfterFunction(from, to));
-        }
     }
 
     private Step migrate(SchemaTypeNode from, SchemaTypeNode to, List<ValueMigration> path) {

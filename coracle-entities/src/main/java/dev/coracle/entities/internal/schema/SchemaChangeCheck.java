@@ -40,7 +40,8 @@ record SchemaChangeCheck(RecordedSchemas recorded, List<RoleHistory> topics, boo
             RoleHistory role = recorded.historyOf(entry.role());
             return role == null
                     ? Stream.empty()
-                    : Stream.concat(role.redeclaredInputsOf(entry).stream(), role.misorderedFunctionsOf(entry).stream());
+                    : Stream.concat(
+                            role.redeclaredInputsOf(entry).stream(), role.misorderedFunctionsOf(entry).stream());
         });
         return Stream.of(cycles, newCycles, unreadable, misreadFiles, confusableMerges().stream())
                 .flatMap(problems -> problems)
@@ -131,18 +132,19 @@ record SchemaChangeCheck(RecordedSchemas recorded, List<RoleHistory> topics, boo
             problems.add("The class of the " + entry.role() + " has changed. Add a table with another name");
         } else {
             problems.addAll(conversion.problems);
-            problems.addAll(conversion.skippedCycles);
+            problems.addAll(conversion.ambiguities.skippedCycles);
             Set<String> reserved = new SchemaNotes(entry.notes()).reservedFunctions;
             if (!entry.declarations().containsAll(conversion.functions.keySet())
-                    && (recorded.convertsJdkRows() || conversion.functions.values().stream().anyMatch(reserved::contains))) {
+                    && (recorded.convertsJdkRows()
+                            || conversion.functions.values().stream().anyMatch(reserved::contains))) {
                 VersionedCodec codec = Objects.requireNonNull(recorded.codecOf(entry.role()));
                 problems.addAll(codec.problemsWithoutReservedFunctions(entry, recorded.schemaOf(entry)));
             }
             if (Objects.requireNonNull(recorded.historyOf(entry.role())).isPrevious(entry)) {
                 // The other schemas are compared with the previous one.
-                problems.addAll(conversion.forgottenRevisions);
+                problems.addAll(conversion.ambiguities.forgottenRevisions);
                 if (!entry.isUntagged()) {
-                    problems.addAll(conversion.possiblyRestored);
+                    problems.addAll(conversion.ambiguities.possiblyRestored);
                 }
             }
             if (table != null && sharesFunction(entry, conversion)) {

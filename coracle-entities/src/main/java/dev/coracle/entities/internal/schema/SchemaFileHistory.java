@@ -40,7 +40,7 @@ final class SchemaFileHistory {
                     roles.stream().anyMatch(role -> role.name().equals(entry.role()) && role.schema().id == schema.id);
             isNeeded |= !isCurrent || !Arrays.equals(schema.bytes, schema.shape);
             SchemaNotes notes = new SchemaNotes(entry.notes());
-isNeeded |= !notes.formerLayouts.isEmpty() || !notes.reservedFunctions.isEmpty();
+            isNeeded |= !notes.formerLayouts.isEmpty() || !notes.reservedFunctions.isEmpty();
             Map<String, String> tables = new TreeMap<>(recorded.history.tables());
             tables.values().removeIf(stored -> !stored.equals(RecordedSchemas.tableOf(entry.role())));
             text.append(isCurrent ? CURRENT : EARLIER)

@@ -205,7 +205,7 @@ public final class ShardEventSchemas {
         Stored known = stored;
         return topics.entrySet().stream()
                 .map(topic -> known.of(topic.getKey(), topic.getValue()).history)
-.filter(history -> history.previous != null && history.find(history.ownId) == null)
+                .filter(history -> history.previous != null && history.find(history.ownId) == null)
                 .toList();
     }
 

@@ -66,9 +66,11 @@ public final class ShardValueReader {
         if (reading == null && !conversion.problems.isEmpty() && !recorded.convertsJdkRows()) {
             conversion = codec.unreservedConversionFrom(writer, mode);
         }
-        refuse(reading == null ? conversion.possiblyNewer : reading.refusals);
-        if (!conversion.possiblyWidened.isEmpty() && codec.equals(recorded.own.requests) && isUnknownCommand(writer)) {
-            refuse(conversion.possiblyWidened);
+        refuse(reading == null ? conversion.ambiguities.possiblyNewer : reading.refusals);
+        if (!conversion.ambiguities.possiblyWidened.isEmpty()
+                && codec.equals(recorded.own.requests)
+                && isUnknownCommand(writer)) {
+            refuse(conversion.ambiguities.possiblyWidened);
         }
         return conversion;
     }
@@ -89,7 +91,7 @@ public final class ShardValueReader {
                 .map(ReplacedField::refusal)
                 .toList());
         if (readingOf(codec, writer, mode) == null) {
-            refuse(conversion.possiblyOlder);
+            refuse(conversion.ambiguities.possiblyOlder);
             refuse(new MergedTypesCheck(true).add(conversion, List.of()).problems());
         }
     }

@@ -137,7 +137,7 @@ public final class StateField {
         }
         var conversion = reader.conversionFrom(writer, SchemaToSchemaValueConverter.Mode.LENIENT);
         return conversion.problems.isEmpty()
-                && conversion.possiblyOlder.isEmpty()
+                && conversion.ambiguities.possiblyOlder.isEmpty()
                 && !stored.hasReusedName()
                 && !hasReusedName()
                 && conversion.declarations.stream().noneMatch(stored::isAffectedBy);

@@ -88,8 +88,8 @@ final class TopicHistory {
         Entry entry = history.find(writerId);
         SchemaToSchemaValueConverter conversion =
                 entry == null ? codec.conversionFrom(writer, Mode.STRICT) : history.conversionOf(entry);
-        ShardValueReader.refuse(entry == null ? conversion.possiblyNewer : check.refusalsOf(entry));
-        ShardValueReader.refuse(conversion.forgottenRevisions);
+        ShardValueReader.refuse(entry == null ? conversion.ambiguities.possiblyNewer : check.refusalsOf(entry));
+        ShardValueReader.refuse(conversion.ambiguities.forgottenRevisions);
         return conversion;
     }
 

@@ -139,7 +139,7 @@ public final class VersionedCodec {
             ShardValueReader.refuse(conversion.replacedFields.stream()
                     .map(ReplacedField::refusal)
                     .toList());
-            ShardValueReader.refuse(conversion.possiblyNewer);
+            ShardValueReader.refuse(conversion.ambiguities.possiblyNewer);
         }
     }
 }
