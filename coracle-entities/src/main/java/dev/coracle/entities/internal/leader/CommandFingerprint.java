@@ -2,6 +2,7 @@ package dev.coracle.entities.internal.leader;
 
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter.Mode;
+import dev.coracle.entities.internal.conversion.SchemaTypeNode;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.SchemaHistory;
@@ -10,6 +11,7 @@ import dev.coracle.entities.internal.schema.EntityRequestTypeRegistry;
 import dev.coracle.entities.internal.schema.SchemaVersion;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import java.util.List;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -50,7 +52,10 @@ record CommandFingerprint(byte[] command, ValueSchema schema) {
         return new CommandFingerprint(tagged.value(), schemas.writerOf(tagged, role, schemas.own.requests.schema));
     }
 
-    /** Returns true if a request is a retry of the command whose outcome is stored. */
+    /**
+     * Returns true if a request is a retry of the command whose outcome is stored. Only that command's checksum is
+     * known, and functions cannot be reversed, so a request that a function may have derived from it counts as a retry.
+     */
     static boolean isRetry(byte[] request, RowValueFormats.Kept kept, ShardSchemas schemas) {
         SchemaTaggedValue tagged = new SchemaTaggedValue(request);
         boolean hasSameSchema =
@@ -60,11 +65,73 @@ record CommandFingerprint(byte[] command, ValueSchema schema) {
         }
         try {
             ValueSchema original = schemaOf(kept, SchemaHistory.REQUEST + schemas.untaggedNameOf(request), schemas);
-            return asSent(request, schemas).matches(original, kept)
-                    || of(request, schemas).matches(original, kept);
+            CommandFingerprint sent = asSent(request, schemas);
+            CommandFingerprint converted = of(request, schemas);
+            if (sent.matches(original, kept) || converted.matches(original, kept)) {
+                return true;
+            }
+            if (original == null) {
+                return false;
+            }
+            if (converted.schema.id == original.id && needsFunction(sent.schema, schemas)) {
+                // The leader has applied the functions between the two schemas, and the checksums still differ.
+                return false;
+            }
+            CommandFingerprint retry = sent.hasClassOf(original) ? sent : converted;
+            if (retry.hasClassOf(original)) {
+                return hasFunctionSince(retry.schema, original) || hasFunctionSince(original, retry.schema);
+            }
+            // The function for a removed command may return any of the remaining commands.
+            return !hasClass(original, schemas) && needsFunction(original, schemas) && hasClass(sent.schema, schemas);
         } catch (Throwable undecodable) {
             return false;
         }
+    }
+
+    /**
+     * Returns true if the commands have different classes, one of which the leader neither has nor converts. Another
+     * version may then have a function that converts one command to the other.
+     */
+    static boolean needsOtherVersion(byte[] request, RowValueFormats.Kept kept, ShardSchemas schemas) {
+        try {
+            CommandFingerprint sent = asSent(request, schemas);
+            ValueSchema original = schemaOf(kept, "", schemas);
+            return original != null
+                    && !sent.hasClassOf(original)
+                    && Stream.of(sent.schema, original)
+                            .anyMatch(each -> !hasClass(each, schemas) && !needsFunction(each, schemas));
+        } catch (RuntimeException corrupt) {
+            return false;
+        }
+    }
+
+    private static boolean hasClass(ValueSchema command, ShardSchemas schemas) {
+        return schemas.own.requests.schema.type.fields.stream().anyMatch(command.type.fields.get(0)::matches);
+    }
+
+    private static boolean needsFunction(ValueSchema command, ShardSchemas schemas) {
+        SchemaToSchemaValueConverter conversion = schemas.own.requests.conversionFrom(command, Mode.STRICT);
+        return conversion.convertsRemovedSubtype() || !conversion.functions.isEmpty();
+    }
+
+    /** Ignores types with revisions, because {@link #matches} already notices their functions. */
+    private static boolean hasFunctionSince(ValueSchema newer, ValueSchema older) {
+        return newer.type.reachableTypes().stream()
+                .filter(type -> type.hasFunctions() && !type.isRevised())
+                .anyMatch(type -> older.type.reachableTypes().stream().noneMatch(old -> hasPassedFunctions(old, type)));
+    }
+
+    private static boolean hasPassedFunctions(SchemaTypeNode old, SchemaTypeNode type) {
+        // A schema lists functions only by their inputs' fields, which several removed subtypes may share.
+        boolean hasRemovedOption = type.isChoice()
+                && old.fields.stream().anyMatch(option -> type.fields.stream().noneMatch(option::matches));
+        return (!hasRemovedOption && !type.hasFunctionUnknownTo(old))
+                // The untagged schema lists no functions.
+                || (old.name.equals(type.name) && old.hasSameStructure(type));
+    }
+
+    private boolean hasClassOf(ValueSchema other) {
+        return other.type.fields.get(0).matches(schema.type.fields.get(0));
     }
 
     /**
@@ -84,13 +151,17 @@ record CommandFingerprint(byte[] command, ValueSchema schema) {
      * field was dropped, compares only the command classes.
      */
     private boolean matches(@Nullable ValueSchema original, RowValueFormats.Kept kept) {
-        if (original == null || !original.type.fields.get(0).matches(schema.type.fields.get(0))) {
+        if (original == null || !hasClassOf(original)) {
             return false;
         }
         SchemaToSchemaValueConverter conversion =
                 new SchemaToSchemaValueConverter(schema.type, original.type, Mode.LENIENT, List.of());
-        return !conversion.isComplete()
-                || checksum(conversion.convert(command, schema, original)) == kept.fingerprint();
+        try {
+            return !conversion.isComplete()
+                    || checksum(conversion.convert(command, schema, original)) == kept.fingerprint();
+        } catch (IllegalArgumentException notRepresentable) {
+            return false;
+        }
     }
 
     /** Returns the CRC-32C and the length of the command. */

@@ -87,10 +87,7 @@ final class EntityCallRunner {
         if (requestKey != null && kept != null) {
             RequestFailureReason refusal = CommandFingerprint.isRetry(call.command(), kept, schemas)
                     ? kept.refusal()
-                    : RequestFailureReason.refused(
-                            Refusal.KEY_REUSED,
-                            "request key: " + EntityStringValidator.quoted(requestKey)
-                                    + " was already used by another command; give each command a key of its own");
+                    : keyConflict(requestKey, call.command(), kept);
             return refusal == null ? respond(call, kept.result()) : ShardResponse.of(refusal);
         }
         if (batch.fence.isClosed()) {
@@ -120,6 +117,18 @@ final class EntityCallRunner {
             keep(row, CommandFingerprint.of(call.command(), schemas), outcome);
         }
         return answer;
+    }
+
+    private RequestFailureReason keyConflict(String requestKey, byte[] command, RowValueFormats.Kept kept) {
+        String key = "request key: " + EntityStringValidator.quoted(requestKey);
+        if (CommandFingerprint.needsOtherVersion(command, kept, schemas)) {
+            return RequestFailureReason.of(
+                    RequestFailureReason.Kind.UNDECODABLE,
+                    key + " has a stored outcome, but the leader's version cannot convert both commands to compare"
+                            + " them; finish the deployment, and retry with the same key");
+        }
+        return RequestFailureReason.refused(
+                Refusal.KEY_REUSED, key + " was already used by another command; give each command a key of its own");
     }
 
     private ShardResponse respond(ShardRequest.Call call, byte[] result) {
