@@ -170,7 +170,7 @@ public class EntityBugsTest {
                     "a task is retried without a backoff",
                     Promise.TASK_RETRIES,
                     "leader/TaskOutcomeWriter",
-                    " + TimerAndMessageQueue.backoffMillis(task.failures())",
+                    " + backoffMillis(task, outcome, batch.nowMillis)",
                     ""),
             bug(
                     "a task is given up too late",

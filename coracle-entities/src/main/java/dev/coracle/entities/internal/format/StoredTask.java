@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
  * @param type the name of the task's type
  * @param id distinguishes this task from an earlier or later task of the same name
  * @param dueMillis the time of the next attempt, or {@link #GIVEN_UP} if the task is parked
- * @param failures the number of failed attempts
+ * @param failures the number of failed attempts; see {@link #countedFailures}
  * @param reason the reason for the last failure, or the empty string
  * @param unfinishedStarts the number of recorded starts since the last outcome; 0 below {@link #START_COUNT_LEVEL}
  * @param suspendedAt the value of {@code unfinishedStarts} when the task was last suspended, or 0
@@ -33,6 +33,10 @@ public record StoredTask(
 
     /** How long a suspended task waits, which is also the longest backoff. */
     public static final long SUSPENSION_MILLIS = 300_000;
+
+    // These prefixes of a stored reason mark an attempt that did not reach the handler, so they must not change.
+    public static final String UNDECODABLE_INPUT = "the input cannot be decoded: ";
+    public static final String NO_THREAD = "there is no thread for the handler: ";
 
     /** A task's first start is not recorded, so this allows three unfinished starts. */
     private static final int MAX_RECORDED_STARTS = 2;
@@ -96,6 +100,19 @@ public record StoredTask(
         return queue() != Queue.FIRST_ATTEMPTS;
     }
 
+    /** Returns whether the last attempt failed before it reached the handler. */
+    public boolean missedHandler() {
+        return failures > 0 && (reason.startsWith(UNDECODABLE_INPUT) || reason.startsWith(NO_THREAD));
+    }
+
+    /**
+     * Returns the number of failures that count toward giving up. An attempt that missed the handler is part of
+     * {@code failures} only until the next outcome, because all releases select the retry queue by that field.
+     */
+    public int countedFailures() {
+        return missedHandler() ? failures - 1 : failures;
+    }
+
     public Queue queue() {
         return suspendedAt > 0 ? Queue.SUSPENDED : failures > 0 ? Queue.RETRIES : Queue.FIRST_ATTEMPTS;
     }
@@ -115,7 +132,7 @@ public record StoredTask(
                 id,
                 startedMillis,
                 nowMillis + SUSPENSION_MILLIS,
-                failures,
+                countedFailures(),
                 why,
                 unfinishedStarts,
                 unfinishedStarts);

@@ -36,7 +36,7 @@ final class RunningTaskAttempt<S, I> implements Runnable {
         enum Kind {
             SUCCEEDED,
             FAILED,
-            /** The handler could not be called, so this failure never ends the task's retries. */
+            /** The handler could not be called, so this failure does not count toward giving up. */
             NOT_CALLED,
             /** The handler's command cannot be stored, so a retry would only repeat the work. */
             TOO_LARGE,
@@ -139,8 +139,7 @@ final class RunningTaskAttempt<S, I> implements Runnable {
         try {
             environment.blockingExecutor().execute(this);
         } catch (RejectedExecutionException | OutOfMemoryError noThread) {
-            finish(Outcome.failed(
-                    Outcome.Kind.NOT_CALLED, "there is no thread for the handler: " + noThread, noThread));
+            finish(Outcome.failed(Outcome.Kind.NOT_CALLED, StoredTask.NO_THREAD + noThread, noThread));
         }
     }
 
@@ -159,7 +158,7 @@ final class RunningTaskAttempt<S, I> implements Runnable {
         Outcome result = Outcome.UNEXPLAINED;
         RequestObserver.Trace trace = null;
         try {
-            trace = environment.traceTask(type.name(), task.failures() + 1);
+            trace = environment.traceTask(type.name(), task.countedFailures() + 1);
             result = attempt();
         } finally {
             boolean isInTime = finish(result);
@@ -176,7 +175,7 @@ final class RunningTaskAttempt<S, I> implements Runnable {
             input = input();
         } catch (Throwable e) {
             return Outcome.failed(
-                    Outcome.Kind.NOT_CALLED, "the input cannot be decoded: " + EntityStringValidator.describe(e), e);
+                    Outcome.Kind.NOT_CALLED, StoredTask.UNDECODABLE_INPUT + EntityStringValidator.describe(e), e);
         }
         try {
             Command<S, ?> command = handler.run(
@@ -185,7 +184,7 @@ final class RunningTaskAttempt<S, I> implements Runnable {
                             RowKeys.entityOf(row),
                             RowKeys.nameOfTask(row),
                             task.idempotencyKey(),
-                            task.failures() + 1));
+                            task.countedFailures() + 1));
             byte[] encoded = command == null ? null : schemas.encodeTimer(command);
             if (encoded != null && encoded.length > Batch.MAX_COMMAND_BYTES) {
                 return Outcome.failed(

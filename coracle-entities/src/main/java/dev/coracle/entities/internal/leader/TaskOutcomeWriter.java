@@ -75,15 +75,27 @@ final class TaskOutcomeWriter {
             finish(attempt.row, outcome.command(), batch);
         } else if (outcome.kind() == Kind.TOO_LARGE
                 || (outcome.kind() == Kind.FAILED
-                        && (task.failures() + 1 >= attempt.type.maxAttempts()
+                        && (task.countedFailures() + 1 >= attempt.type.maxAttempts()
                                 || batch.nowMillis - task.startedMillis() >= attempt.type.maxAgeMillis()))) {
             giveUp(attempt, task, outcome.failure(), batch);
         } else {
-            long dueMillis = batch.nowMillis + TimerAndMessageQueue.backoffMillis(task.failures());
-            batch.tasks.put(attempt.row, task.withAttempts(dueMillis, task.failures() + 1, outcome.failure()));
+            long dueMillis = batch.nowMillis + backoffMillis(task, outcome, batch.nowMillis);
+            batch.tasks.put(attempt.row, task.withAttempts(dueMillis, task.countedFailures() + 1, outcome.failure()));
         }
         note(attempt, outcome, batch);
         return true;
+    }
+
+    private static long backoffMillis(StoredTask task, RunningTaskAttempt.Outcome outcome, long nowMillis) {
+        // Attempts that miss the handler are not counted, so their backoff grows with the task's age instead.
+        long ageMillis = missesHandlerAgain(task, outcome) ? nowMillis - task.startedMillis() : 0;
+        return Math.max(
+                TimerAndMessageQueue.backoffMillis(task.countedFailures()),
+                Math.min(ageMillis, StoredTask.SUSPENSION_MILLIS));
+    }
+
+    private static boolean missesHandlerAgain(StoredTask task, RunningTaskAttempt.Outcome outcome) {
+        return task.missedHandler() && outcome.kind() == Kind.NOT_CALLED;
     }
 
     /** Writes the number of unfinished starts, and returns true, unless the attempt's task no longer exists. */
@@ -116,7 +128,7 @@ final class TaskOutcomeWriter {
                     "the fallback threw " + EntityStringValidator.describe(e), EntityStringValidator.MAX_REASON_CHARS);
         }
         if (fallback == null) {
-            batch.tasks.put(attempt.row, task.withAttempts(StoredTask.GIVEN_UP, task.failures() + 1, reason));
+            batch.tasks.put(attempt.row, task.withAttempts(StoredTask.GIVEN_UP, task.countedFailures() + 1, reason));
         } else {
             finish(attempt.row, fallback, batch);
         }
@@ -138,9 +150,11 @@ final class TaskOutcomeWriter {
             RunningTaskAttempt<?, ?> attempt, RunningTaskAttempt.Outcome outcome, UncommittedBatchState batch) {
         String failure = outcome.failure();
         String type = attempt.task.type();
+        boolean isRepeated =
+                attempt.task.failures() + 1 >= FAILURES_BEFORE_WARNING || missesHandlerAgain(attempt.task, outcome);
         if (!batch.tasks.hasRetries(type)) {
             repeatedFailures.remove(type);
-        } else if (failure != null && attempt.task.failures() + 1 >= FAILURES_BEFORE_WARNING) {
+        } else if (failure != null && isRepeated) {
             repeatedFailures.put(type, failure);
         }
         if (failure != null && (Long.bitCount(++failures) == 1 || LOG.isDebugEnabled())) {
