@@ -27,6 +27,7 @@ import java.util.Objects;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -55,6 +56,12 @@ public final class QueryRunner<C, R extends @Nullable Object> {
      */
     private static final int HANG_TIMEOUTS = 2;
 
+    /** Limits the queries that wait at the gate. Each costs a probe of the voters, even after its sender has given up. */
+    private static final int MAX_GATED = 1024;
+
+    private static final Failure NOT_ADMITTED =
+            ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, "the leader's application is starting or stopping");
+
     private final StateMachine<C, R> machine;
     private final Codec<C> commands;
     private final LeaderRequestRouter route;
@@ -65,6 +72,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
     private volatile @Nullable Running running;
 
     private volatile @Nullable Supplier<CompletableFuture<Boolean>> gate;
+    private final Semaphore gatePermits = new Semaphore(MAX_GATED);
 
     /**
      * The pending asynchronous queries, ordered by deadline. The thread that removes a query must respond to it. The
@@ -129,15 +137,19 @@ public final class QueryRunner<C, R extends @Nullable Object> {
             runNow(query, term, deadlineNanos, reply);
             return;
         }
-        var unused = current.get().thenAccept(mayServe -> {
-            if (mayServe) {
+        if (!gatePermits.tryAcquire()) {
+            reply.failed(NOT_ADMITTED);
+            return;
+        }
+        var unused = current.get().whenComplete((mayServe, failure) -> {
+            gatePermits.release();
+            if (failure == null && mayServe) {
                 node.readAt(
                         0,
                         deadlineNanos,
                         ReplyCallbackFactory.onDone(reply, index -> runNow(query, term, deadlineNanos, reply)));
             } else {
-                reply.failed(ReplyCallbackFactory.failure(
-                        Failure.Kind.NO_LEADER, "the leader's application is starting or stopping"));
+                reply.failed(NOT_ADMITTED);
             }
         });
     }
