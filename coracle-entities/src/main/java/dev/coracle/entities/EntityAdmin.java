@@ -4,6 +4,7 @@ import dev.coracle.HostClient;
 import dev.coracle.RaftHost;
 import dev.coracle.entities.internal.client.EntityAdminClient;
 import dev.coracle.entities.internal.client.EntityShardRouter;
+import dev.coracle.entities.internal.client.ExportImportRequestSender;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -28,10 +29,11 @@ public interface EntityAdmin {
 
     /**
      * Returns the administrative client for an entity type, for a process that is not a host. This method blocks while
-     * it looks up the type's shards, and throws the same exceptions as {@link HostClient#shards}.
+     * it looks up the type's shards, and throws the same exceptions as {@link HostClient#shards}. If no host responds
+     * in time, the lookup is tried up to six times.
      */
     static EntityAdmin of(HostClient client, String type) {
-        return new EntityAdminClient(EntityShardRouter.to(client.shards(type, ShardGroupTypeFactory.ofClient(type))));
+        return new EntityAdminClient(ExportImportRequestSender.of(client, type).router());
     }
 
     /**
