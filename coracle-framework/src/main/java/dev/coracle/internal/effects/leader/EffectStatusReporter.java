@@ -140,10 +140,7 @@ public final class EffectStatusReporter {
         // After a restore, deliveries are suspended until an operator resumes them. The dispatcher still reports the
         // suspension (HELD) until its next delivery attempt, so hide that report if deliveries have already been
         // resumed.
-        return (problem.equals(EventBatchSender.HELD) || problem.equals(InterGroupMessageSender.HELD))
-                        && state.origin().publishingCluster() == clusterId
-                ? ""
-                : problem;
+        return OutboxDispatcher.isHeld(problem) && state.origin().publishingCluster() == clusterId ? "" : problem;
     }
 
     /**
@@ -208,9 +205,12 @@ public final class EffectStatusReporter {
     }
 
     private boolean isLate(EffectState.Pending pending) {
-        return since(pending.oldest().timeMillis())
-                        .compareTo(problemOf(pending.address()).isEmpty() ? PATIENCE : FAILED_PATIENCE)
-                > 0;
+        long oldestMillis = pending.oldest().timeMillis();
+        if (!problemOf(pending.address()).isEmpty()) {
+            return since(oldestMillis).compareTo(FAILED_PATIENCE) > 0;
+        }
+        // The wait for an operator's release says nothing about the receiver's speed.
+        return since(Math.max(oldestMillis, dispatcher.lastHeldMillis())).compareTo(PATIENCE) > 0;
     }
 
     private String reasonFor(EffectState.Pending pending) {

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Sends the pending events and messages of each outbox, one batch at a time, and retries failed batches with backoff.
- * Runs only on the leader. All methods except {@link #problemOf} are confined to one worker thread.
+ * Runs only on the leader. All methods are confined to one worker thread, unless they say otherwise.
  */
 public final class OutboxDispatcher {
     /** The maximum size of a batch. That is enough for about 2,000 small events or messages. */
@@ -55,10 +55,12 @@ public final class OutboxDispatcher {
     private final OutboxBatchSender publishers;
     private final OutboxBatchSender messages;
     private final DeliveryAckProposer acknowledgements;
+    private final EffectEntryProposer proposals;
     private final EffectThread worker;
     private final MemberLogger log;
     private final Map<OutboxQueueId, Progress> outboxes = new HashMap<>();
     private final Map<OutboxQueueId, Problem> problems = new ConcurrentHashMap<>();
+    private volatile long lastHeldMillis;
 
     public OutboxDispatcher(
             EffectState state,
@@ -70,6 +72,7 @@ public final class OutboxDispatcher {
         this.state = state;
         this.publishers = publishers;
         this.messages = messages;
+        this.proposals = proposals;
         this.worker = worker;
         this.log = log;
         acknowledgements = new DeliveryAckProposer(proposals, worker);
@@ -82,6 +85,15 @@ public final class OutboxDispatcher {
     String problemOf(OutboxQueueId address) {
         Problem problem = problems.get(address);
         return problem == null || state.countUpTo(address, problem.last) == 0 ? "" : problem.text;
+    }
+
+    /** Returns the time of the last delivery attempt that had to wait for an operator's release, or 0. Thread-safe. */
+    long lastHeldMillis() {
+        return lastHeldMillis;
+    }
+
+    static boolean isHeld(String problem) {
+        return problem.equals(EventBatchSender.HELD) || problem.equals(InterGroupMessageSender.HELD);
     }
 
     /**
@@ -144,6 +156,9 @@ public final class OutboxDispatcher {
                                 ? failure.text()
                                 : ReplicaMetadata.namingHosts(failure.text()))
                 .replaceAll("\\p{Cc}", " ");
+        if (isHeld(problem)) {
+            lastHeldMillis = proposals.clock().estimateMillis();
+        }
         problems.put(address, new Problem(batch.last(), problem));
         long pauseNanos = Math.max(FIRST_PAUSE_NANOS, Math.min(2 * progress.pauseNanos, MAX_PAUSE_NANOS));
         if (pauseNanos == MAX_PAUSE_NANOS && progress.pauseNanos < MAX_PAUSE_NANOS) {
