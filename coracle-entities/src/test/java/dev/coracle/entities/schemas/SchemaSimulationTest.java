@@ -55,7 +55,7 @@ class SchemaSimulationTest {
                     "a rollback counts as an undeclared change",
                     Promise.AVAILABILITY,
                     "schema/SchemaDeploymentValidator",
-                    "isRollback ? List.of() : check.undeclaredChanges()",
+                    "isRollback ? check.undeclaredEventChanges() : check.undeclaredChanges()",
                     "check.undeclaredChanges()"),
             bug(
                     "a migration retires no schema",
