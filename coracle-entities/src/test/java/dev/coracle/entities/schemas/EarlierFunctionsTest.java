@@ -10,7 +10,6 @@ import dev.coracle.entities.schemas.AccountVersions.Limited;
 import dev.coracle.entities.schemas.AccountVersions.Store;
 import dev.coracle.entities.schemas.AccountVersions.Wide;
 import dev.coracle.entities.schemas.FunctionInputsTest.Enclosing;
-import dev.coracle.entities.schemas.FunctionInputsTest.Fee;
 import dev.coracle.entities.schemas.FunctionInputsTest.Money;
 import dev.coracle.entities.schemas.SchemaRevisionTest.Second;
 import dev.coracle.entities.schemas.SchemaRevisionTest.Third;
@@ -41,6 +40,14 @@ class EarlierFunctionsTest {
 
         EntityType<Account> TYPE = EntityType.of("accounts", Account.class, Request.class)
                 .migrate(Limited.Account.class, old -> new Account(old.amount() * 100, "A"));
+    }
+
+    sealed interface Renamed {
+        record Save(Wide.Account value) implements Renamed, Store<Wide.Account> {}
+    }
+
+    sealed interface Removed {
+        record Replace(Wide.Account value) implements Removed, Store<Wide.Account> {}
     }
 
     private static final EntityType<Cents.Account> OLDEST_FIRST = Cents.BARE
@@ -81,14 +88,55 @@ class EarlierFunctionsTest {
     @Test
     void theFunctionsOfEnclosingRecordsNeedAReviewForEachRevision() {
         record AccountV1(Money amount) {}
+        record MoneyV1(long cents) {}
         var creating = Enclosing.BARE.migrate(Wide.Account.class, old -> null);
         var reading = Second.BARE.migrate(AccountV1.class, old -> null);
         for (EntityType<?> type : List.of(creating, reading)) {
-            var revised = type.migrate(Fee.class, Money.class, old -> new Money(old.amount() * 100));
+            var revised = type.migrate(MoneyV1.class, Money.class, old -> new Money(old.cents * 100));
             assertThatThrownBy(() -> shard.deploy(revised)).hasMessageContaining(".reviewedMigrations(Money.class, 2)");
             assertThatThrownBy(() -> revised.reviewedMigrations(Money.class, 1)).hasMessageContaining("has revision 2");
             new RedeployableShard().deploy(revised.reviewedMigrations(Money.class, 2));
         }
+    }
+
+    @Test
+    void aFunctionThatReadsARemainingFieldNeedsAReview() {
+        record AccountV1(Money amount) {}
+        record MoneyV1(long cents, int tax) {}
+        var type = Second.BARE.migrate(AccountV1.class, old -> null).migrate(MoneyV1.class, Money.class, old -> null);
+        assertThatThrownBy(() -> shard.deploy(type)).hasMessageContaining(".reviewedMigrations(Money.class, 2)");
+    }
+
+    @Test
+    void aReviewIsDeletedWithItsFunction() {
+        assertThatThrownBy(() -> shard.deploy(Second.BARE.reviewedMigrations(Second.Account.class, 2)))
+                .hasMessageContaining("no function returns Account");
+    }
+
+    @Test
+    void aRenamedCommandCanBeRemoved() {
+        var renamed =
+                EntityType.of("accounts", Wide.Account.class, Renamed.class).renamedClass(Renamed.Save.class, "Put");
+        shard.deploy(renamed);
+        var removed = EntityType.of("accounts", Wide.Account.class, Removed.class)
+                .migrate(Renamed.Save.class, Removed.class, old -> new Removed.Replace(old.value));
+        assertThat(shard.tryDeploy(removed)).contains("Put was removed");
+        var accounts = shard.deploy(removed.renamedClass(Renamed.Save.class, "Put"));
+        shard.caller(Wide.BARE).of("a").call(new Wide.Put(new Wide.Account(7))).join();
+        assertThat(accounts.of("a").find().join()).contains(new Wide.Account(7));
+    }
+
+    @Test
+    void aHistoryThatShowsNoOrderKeepsTheReleasedChoice() {
+        record Later(long amount, int limit, String grade) {}
+        shard.deploy(Cents.BARE
+                .migrate(Limited.Account.class, old -> new Cents.Account(old.amount() * 100))
+                .migrate(Later.class, old -> new Cents.Account(old.amount)));
+        shard.removeNotes("");
+        var newestFirst = Cents.BARE
+                .migrate(Later.class, old -> new Cents.Account(old.amount))
+                .migrate(Limited.Account.class, old -> new Cents.Account(old.amount() * 100));
+        assertThat(shard.deploy(newestFirst).of("a").find().join()).contains(new Cents.Account(500));
     }
 
     @Test

@@ -184,7 +184,9 @@ public final class HistoryRelease {
             }
         }
         functions.forEach(Runnable::run);
-        type = type.reviewedMigrations(classes.get(nameOf(part, number)), model.revision(part, number));
+        if (!functions.isEmpty()) {
+            type = type.reviewedMigrations(classes.get(nameOf(part, number)), model.revision(part, number));
+        }
     }
 
     private void declareFunction(Part part, int from, int to) {

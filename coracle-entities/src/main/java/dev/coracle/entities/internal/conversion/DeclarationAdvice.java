@@ -43,8 +43,9 @@ final class DeclarationAdvice {
     static String review(List<String> otherInputs, SchemaTypeNode former, SchemaTypeNode revised) {
         return "migrate: the functions from " + otherInputs + " create or read " + revised.name
                 + ", and may have been written before its revision " + revised.revision + ". Their results do not pass"
-                + " the function from " + former.name + ". If one returns " + revised.name + ", let it return "
-                + former.name + " instead. Otherwise make sure that they are correct for the new revision, and add "
+                + " the function from " + former.name + ". If several functions return " + revised.name
+                + ", give each input its own @SchemaRevision, and let each function return the next input. Otherwise"
+                + " make sure that they are correct for the new revision, and add "
                 + reviewed(revised);
     }
 

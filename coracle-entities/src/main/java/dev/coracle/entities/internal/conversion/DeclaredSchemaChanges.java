@@ -162,6 +162,13 @@ public record DeclaredSchemaChanges(
      * types.
      */
     public List<ValueMigration> resolveMigrations() {
+        for (Class<?> type : reviewed) {
+            if (migrations.stream().noneMatch(function -> function.target.equals(type))) {
+                // The declaration would otherwise hide a forgotten revision of the next function.
+                throw new IllegalArgumentException("reviewedMigrations: no function returns " + type.getSimpleName()
+                        + "; delete this declaration");
+            }
+        }
         return resolveMigrationsOf("");
     }
 
@@ -174,6 +181,7 @@ public record DeclaredSchemaChanges(
                     Codec.Shaped<@Nullable Object> target = Codec.ofType(migration.target);
                     return new ValueMigration(
                             typeOf(migration.source),
+                            classNamesOf(migration.source),
                             ValueSchema.of(typeOf(migration.source)),
                             source,
                             ValueSchema.of(typeOf(migration.target)),
@@ -184,6 +192,16 @@ public record DeclaredSchemaChanges(
                 .toList();
         resolved.forEach(migration -> inherit(migration.target().type, resolved));
         return resolved;
+    }
+
+    /** Declares a class as the only subtype of an interface, because former names are attached to subtypes. */
+    private List<String> classNamesOf(Class<?> javaClass) {
+        SchemaTypeNode type = NONE.typeOf(javaClass);
+        SchemaTypeNode parent = new SchemaTypeNode(SchemaTypeNode.SEALED, "");
+        parent.fields.add(new SchemaTypeNode.Field(type.name, type));
+        annotations.forEach(each -> each.accept(parent));
+        return Stream.concat(Stream.of(type.name), parent.fields.get(0).formerNames().stream())
+                .toList();
     }
 
     private boolean isSharedWith(String table, Migration function) {

@@ -1,6 +1,8 @@
 package dev.coracle.entities.internal.conversion;
 
+import java.util.HashMap;
 import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.BiPredicate;
 
@@ -26,6 +28,9 @@ public final class MigrationAmbiguities {
 
     /** Like {@link #forgottenRevisions}, for the functions that may only have been restored. */
     public final Set<String> possiblyRestored = new LinkedHashSet<>();
+
+    /** The candidates of each type that fits several direct functions, by the type's name. */
+    public final Map<String, FunctionCandidates> candidates = new HashMap<>();
 
     /** Tests whether all fields of one type have a declared place in another type. */
     private final BiPredicate<SchemaTypeNode, SchemaTypeNode> fits;

@@ -4,6 +4,7 @@ import dev.coracle.entities.internal.conversion.MigrationSelector.Selection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 
@@ -142,6 +143,18 @@ final class MigrationInference {
                                 && (!selected.isEmpty() || path.get(0).key().equals(ValueMigration.keyOf(from)))
                                 && !isListed(path.get(path.size() - selected.size() - 1))
                                 && fits.test(from, startOf(path)));
+    }
+
+    /** Returns the functions that the written type fits, if they are direct and its schema favors none of them. */
+    Optional<FunctionCandidates> candidates() {
+        List<List<ValueMigration>> fitting =
+                from.isScalar() || paths.size() < 2 ? List.of() : filter(fittingPaths(), this::mayStillNeed);
+        boolean isOpen = fitting.stream()
+                .allMatch(path -> path.size() == 1 && !isListed(path.get(0)) && !from.isDescribedBy(startOf(path), to));
+        return fitting.size() > 1 && isOpen
+                ? Optional.of(new FunctionCandidates(
+                        fitting.stream().map(path -> path.get(0)).toList()))
+                : Optional.empty();
     }
 
     private List<List<ValueMigration>> fittingPaths() {

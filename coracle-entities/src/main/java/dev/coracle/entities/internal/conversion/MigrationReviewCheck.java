@@ -1,12 +1,12 @@
 package dev.coracle.entities.internal.conversion;
 
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
- * Finds functions that may have been written for an earlier revision of a class. If a new revision keeps the types of
- * its fields, such a function still compiles, and would create or read the class with its former meaning.
+ * Finds functions that may have been written for an earlier revision of a class. If a new revision keeps the names or types of
+ * fields, such a function still compiles, and would create or read the class with its former meaning.
  */
 public final class MigrationReviewCheck {
     private MigrationReviewCheck() {}
@@ -15,7 +15,7 @@ public final class MigrationReviewCheck {
     public static void requireReviewed(List<ValueMigration> functions) {
         for (ValueMigration change : functions) {
             SchemaTypeNode revised = change.target().type;
-            if (!revised.isRevised() || change.isReviewed() || !isSourceCompatible(change.input(), revised)) {
+            if (!revised.isRevised() || change.isReviewed()) {
                 continue;
             }
             List<String> others = functions.stream()
@@ -47,13 +47,16 @@ public final class MigrationReviewCheck {
     }
 
     private static boolean usesResultOf(ValueMigration change, ValueMigration other) {
-        if (change.produces(other.target().type)) {
-            return other.input().revision <= change.input().revision;
+        SchemaTypeNode revised = change.target().type;
+        boolean canCreate = isSourceCompatible(change.input(), revised);
+        if (other.produces(revised)) {
+            return canCreate && other.input().revision <= change.input().revision;
         }
+        boolean canRead = !Collections.disjoint(change.input().fieldNames(), revised.fieldNames());
         // If the result is the other function's input, it is a copy that was made for that function.
         return !change.produces(other.input())
-                && Stream.of(other.input(), other.target().type)
-                        .flatMap(type -> type.reachableTypes().stream())
-                        .anyMatch(change::produces);
+                && ((canRead && other.input().reachableTypes().stream().anyMatch(change::produces))
+                        || (canCreate
+                                && other.target().type.reachableTypes().stream().anyMatch(change::produces)));
     }
 }

@@ -5,6 +5,7 @@ import dev.coracle.entities.internal.conversion.SchemaTypeNode.Field;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -283,6 +284,7 @@ public final class SchemaToSchemaValueConverter {
 
     private Step inferredStep(SchemaTypeNode from, SchemaTypeNode to, @Nullable SchemaTypeNode owner, String place) {
         MigrationInference inference = inference(from, to);
+        inference.candidates().ifPresent(candidates -> ambiguities.candidates.put(from.name, candidates));
         Selection selection = inference.select(
                 migration -> isRecordedFor(from, migration),
                 ConversionFacts.NO_FUNCTION.equals(facts.functions().get(from.name)));
@@ -577,14 +579,15 @@ public final class SchemaToSchemaValueConverter {
     }
 
     private Step removedOption(Field source, SchemaTypeNode from, SchemaTypeNode to) {
-        for (ValueMigration migration : migrations) {
-            if (migration.source().type.name.equals(source.name()) && migration.produces(to)) {
-                removedSubtypes.put(source.type(), migration.input());
-                Step toInput = step(source.type(), migration.input(), null, source.name());
-                return applying(source.type(), toInput, List.of(migration));
-            }
-        }
         String name = source.name();
+        ValueMigration migration = migrations.stream()
+                .filter(function -> function.inputNames().contains(name) && function.produces(to))
+                .min(Comparator.comparingInt(function -> function.inputNames().indexOf(name)))
+                .orElse(null);
+        if (migration != null) {
+            removedSubtypes.put(source.type(), migration.input());
+            return applying(source.type(), step(source.type(), migration.input(), null, name), List.of(migration));
+        }
         if (!source.isRemoved()) {
             problems.add(DeclarationAdvice.removedOption(name, from, to));
         }
@@ -628,7 +631,9 @@ public final class SchemaToSchemaValueConverter {
         if (!trials.add(List.of(from, to))) {
             return true;
         }
-        boolean passes = test.test(new SchemaToSchemaValueConverter(from, to, trialMode, migrations, facts, trials));
+        var trial = new SchemaToSchemaValueConverter(from, to, trialMode, migrations, facts, trials);
+        trial.ambiguities.candidates.forEach(ambiguities.candidates::putIfAbsent);
+        boolean passes = test.test(trial);
         trials.remove(List.of(from, to));
         return passes;
     }

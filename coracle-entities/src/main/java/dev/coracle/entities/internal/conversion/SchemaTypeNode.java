@@ -147,10 +147,6 @@ public final class SchemaTypeNode {
         return !migratedFrom.isEmpty();
     }
 
-    public boolean hasSameFunctions(SchemaTypeNode other) {
-        return migratedFrom.size() == other.migratedFrom.size() && !hasFunctionUnknownTo(other);
-    }
-
     public boolean hasFunctionUnknownTo(SchemaTypeNode other) {
         return !other.migratedFrom.containsAll(migratedFrom);
     }

@@ -13,10 +13,12 @@ import org.jspecify.annotations.Nullable;
  * An application's function that converts the values of a former type, together with the codecs of both types.
  *
  * @param input the source type, together with the declarations that it inherits from later versions of the type
+ * @param inputNames the simple name of the input's class, followed by its declared former names
  * @param isReviewed whether the application has reviewed its functions for the revision of this function's result
  */
 public record ValueMigration(
         SchemaTypeNode input,
+        List<String> inputNames,
         ValueSchema source,
         Codec<@Nullable Object> sourceCodec,
         ValueSchema target,

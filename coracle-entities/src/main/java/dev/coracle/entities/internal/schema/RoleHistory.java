@@ -124,7 +124,7 @@ final class RoleHistory {
                 functions.keySet().removeAll(entry.declarations());
             }
             functions.putAll(notes.functions);
-            entry.declarations().forEach(name -> functions.computeIfAbsent(name, type -> firstFunction(entry, type)));
+            addUnrecordedFunctions(entry, functions);
         } else {
             functions.putAll(notes.functions);
             functions.keySet().retainAll(entry.declarations());
@@ -144,25 +144,23 @@ final class RoleHistory {
                         .toList());
     }
 
-    /**
-     * Returns the key of a type's first function for a history without notes, or null if it is unknown. The versions of a
-     * type that list the same functions all need the same next one, whose input is a copy of the last of them.
-     */
-    private @Nullable String firstFunction(Entry entry, String typeName) {
-        List<SchemaTypeNode> types = schemas.apply(entry).type.typesNamed(typeName);
-        if (types.size() != 1 || types.get(0).isScalar() || types.get(0).isRevised()) {
-            return null;
-        }
-        List<String> keys = entries.stream()
-                .filter(Entry::isLive)
-                .map(schemas)
-                .filter(schema -> schema.type.typesNamed(typeName).stream().allMatch(types.get(0)::hasSameFunctions))
-                .map(schema -> codec.conversionFrom(schema, mode))
-                .filter(conversion -> conversion.exactInputs.contains(typeName))
-                .map(conversion -> conversion.functions.getOrDefault(typeName, ConversionFacts.NO_FUNCTION))
-                .distinct()
-                .toList();
-        return keys.size() == 1 ? keys.get(0) : null;
+    /** Adds the first functions that a leader without notes has applied, where a type fits several. */
+    private void addUnrecordedFunctions(Entry entry, Map<String, String> functions) {
+        ValueSchema schema = schemas.apply(entry);
+        ConversionFacts facts = new ConversionFacts(Map.copyOf(functions), Map.of(), Set.of());
+        var conversion = codec.conversionFrom(schema, mode, facts, codec.functionsFor(entry, schema));
+        conversion.ambiguities.candidates.forEach((type, candidates) -> {
+            if (entry.declarations().contains(type) && !functions.containsKey(type)) {
+                functions.put(
+                        type,
+                        candidates.earliestIn(entries.stream()
+                                .filter(Entry::isLive)
+                                .map(schemas)
+                                .toList()));
+                // An enclosing record fits its candidates only once its nested types are settled.
+                addUnrecordedFunctions(entry, functions);
+            }
+        });
     }
 
     /**

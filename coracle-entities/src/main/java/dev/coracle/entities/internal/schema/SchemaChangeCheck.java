@@ -122,7 +122,11 @@ record SchemaChangeCheck(RecordedSchemas recorded, List<RoleHistory> topics, boo
         List<String> problems = new ArrayList<>();
         SchemaToSchemaValueConverter conversion = recorded.conversionOf(entry);
         if (conversion == null) {
-            if (table != null) {
+            String command = RecordedSchemas.classOf(entry.role());
+            if (command != null && recorded.own.convertsRemovedCommand(command)) {
+                // Only older callers read a removed command's results, and they use their own declarations.
+                return List.of();
+            } else if (table != null) {
                 problems.add(removedTable(table));
             } else if (task != null) {
                 problems.add("The task " + task + " was removed. To drop its pending tasks, add .droppedTask(\"" + task

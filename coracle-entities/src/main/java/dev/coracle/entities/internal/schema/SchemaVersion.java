@@ -228,6 +228,11 @@ public final class SchemaVersion {
         return byName.get(currentName(name));
     }
 
+    boolean convertsRemovedCommand(String name) {
+        return sharedMigrations.stream()
+                .anyMatch(function -> function.inputNames().contains(name) && function.produces(requests.schema.type));
+    }
+
     /** Returns the task type that has or had the given name, or null if there is none. */
     public @Nullable TaskDefinition<?, ?> taskNamed(String name) {
         return tasks.get(formerTasks.getOrDefault(name, name));
