@@ -144,6 +144,10 @@ final class RoleHistory {
                         .toList());
     }
 
+    SchemaToSchemaValueConverter conversionWithoutHistory(Entry entry) {
+        return codec.conversionFrom(schemas.apply(entry), mode);
+    }
+
     /** Adds the first functions that a leader without notes has applied, where a type fits several. */
     private void addUnrecordedFunctions(Entry entry, Map<String, String> functions) {
         ValueSchema schema = schemas.apply(entry);
@@ -212,7 +216,7 @@ final class RoleHistory {
     /** Describes the types for which a new cluster would select another direct function than the recorded one. */
     List<String> misorderedFunctionsOf(Entry entry) {
         SchemaToSchemaValueConverter recorded = conversionOf(entry);
-        SchemaToSchemaValueConverter inferred = codec.conversionFrom(schemas.apply(entry), mode);
+        SchemaToSchemaValueConverter inferred = conversionWithoutHistory(entry);
         List<String> problems = new ArrayList<>();
         for (String type : recorded.functions.keySet()) {
             List<ValueMigration> right = recorded.functionsOf(type);

@@ -81,6 +81,30 @@ record SchemaChangeCheck(RecordedSchemas recorded, List<RoleHistory> topics, boo
                 .toList();
     }
 
+    /** Returns a warning for each former state or row that only the shard's history keeps from being misread. */
+    List<String> outdatedBackups() {
+        return recorded.history.entries().stream()
+                .filter(entry ->
+                        entry.role().equals(SchemaHistory.STATE) || entry.role().startsWith(SchemaHistory.ROW))
+                .filter(entry -> (entry.isLive() || !entry.isUntagged()) && needsHistory(entry))
+                .map(entry -> "A new cluster with this version may misread a backup or export file that has "
+                        + recorded.schemaOf(entry).type.describe() + " as the " + entry.role()
+                        + ". Take a new backup, and restore older ones with the version that wrote them")
+                .toList();
+    }
+
+    private boolean needsHistory(Entry entry) {
+        RoleHistory role = recorded.historyOf(entry.role());
+        if (role == null) {
+            return false;
+        }
+        SchemaToSchemaValueConverter inferred = role.conversionWithoutHistory(entry);
+        return inferred.problems.isEmpty()
+                && inferred.assumedRenames.isEmpty()
+                && (!inferred.hasSameEffect(role.conversionOf(entry))
+                        || !recorded.checkOfRetired(role).refusalsOf(entry).isEmpty());
+    }
+
     /**
      * Lists the kinds of value, such as the entity's state, whose schema has changed so much that they must be stored
      * with a schema ID. An older Coracle release, which has no schema IDs, would misread them.

@@ -131,7 +131,10 @@ public final class SchemaDeploymentValidator {
         }
         String subject = "the schema of the entity type \"" + own.typeName + "\" has changed. ";
         if (sentences.isEmpty()) {
-            (isRollback ? List.<String>of() : check.assumedRenames()).forEach(text -> warn(subject + text));
+            if (!isRollback) {
+                check.assumedRenames().forEach(text -> warn(subject + text));
+                check.outdatedBackups().forEach(text -> warn(subject + text));
+            }
             return "";
         }
         String text = subject + String.join(". ", sentences);
