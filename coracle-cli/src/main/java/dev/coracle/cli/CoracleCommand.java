@@ -5,11 +5,11 @@ import dev.coracle.internal.settings.CompatibilityVersion;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Properties;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
-import picocli.CommandLine;
 
 /** The top-level {@code coracle} command, which only dispatches to its subcommands. */
 @Command(
