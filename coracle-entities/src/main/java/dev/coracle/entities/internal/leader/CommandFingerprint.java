@@ -105,6 +105,16 @@ record CommandFingerprint(byte[] command, ValueSchema schema) {
         }
     }
 
+    /** Returns true if a retry has another class than the command that has run. */
+    static boolean hasOtherClass(byte[] retry, RowValueFormats.Kept kept, ShardSchemas schemas) {
+        long id = kept.commandSchema();
+        if (id == 0 || id == new SchemaTaggedValue(retry).schemaId()) {
+            return false;
+        }
+        ValueSchema original = schemaOf(kept, "", schemas);
+        return original != null && !asSent(retry, schemas).hasClassOf(original);
+    }
+
     private static boolean hasClass(ValueSchema command, ShardSchemas schemas) {
         return schemas.own.requests.schema.type.fields.stream().anyMatch(command.type.fields.get(0)::matches);
     }

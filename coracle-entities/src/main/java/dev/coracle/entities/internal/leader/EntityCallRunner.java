@@ -86,7 +86,7 @@ final class EntityCallRunner {
         RowValueFormats.Kept kept = row == null ? null : batch.rows.get(row, RowValueFormats.KEPT);
         if (requestKey != null && kept != null) {
             RequestFailureReason refusal = CommandFingerprint.isRetry(call.command(), kept, schemas)
-                    ? kept.refusal()
+                    ? refusalOfRetry(requestKey, call, kept)
                     : keyConflict(requestKey, call.command(), kept);
             return refusal == null ? respond(call, kept.result()) : ShardResponse.of(refusal);
         }
@@ -102,7 +102,7 @@ final class EntityCallRunner {
             deferral = String.valueOf(outcome.problem());
             return null;
         }
-        ShardResponse answer = outcome.problem() == null ? respond(call, outcome.value()) : outcome;
+        ShardResponse answer = outcome.problem() == null ? respondToNewCall(call, outcome.value()) : outcome;
         if (answer.problem() == null) {
             if (!OutboxCapacityChecker.exists(changes.outgoing(), false, turn)) {
                 return null;
@@ -119,6 +119,19 @@ final class EntityCallRunner {
         return answer;
     }
 
+    private @Nullable RequestFailureReason refusalOfRetry(
+            String requestKey, ShardRequest.Call call, RowValueFormats.Kept kept) {
+        if (kept.refusal() != null
+                || !CommandFingerprint.hasOtherClass(call.command(), kept, schemas)
+                || ResponseEncoder.canSubstitute(schemas, call, kept.result())) {
+            return kept.refusal();
+        }
+        return RequestFailureReason.refused(
+                Refusal.KEY_REUSED,
+                "request key: " + EntityStringValidator.quoted(requestKey) + " belongs to a command that has run, but"
+                        + " whose class has another result type; check the entity's state before you use a new key");
+    }
+
     private RequestFailureReason keyConflict(String requestKey, byte[] command, RowValueFormats.Kept kept) {
         String key = "request key: " + EntityStringValidator.quoted(requestKey);
         if (CommandFingerprint.needsOtherVersion(command, kept, schemas)) {
@@ -129,6 +142,15 @@ final class EntityCallRunner {
         }
         return RequestFailureReason.refused(
                 Refusal.KEY_REUSED, key + " was already used by another command; give each command a key of its own");
+    }
+
+    private ShardResponse respondToNewCall(ShardRequest.Call call, byte[] result) {
+        if (!schemas.isRemovedCommand(call.command()) || ResponseEncoder.canSubstitute(schemas, call, result)) {
+            return respond(call, result);
+        }
+        return ShardResponse.of(RequestFailureReason.of(
+                RequestFailureReason.Kind.UNDECODABLE,
+                "the command was replaced by one with another result type; upgrade the caller"));
     }
 
     private ShardResponse respond(ShardRequest.Call call, byte[] result) {

@@ -1,5 +1,6 @@
 package dev.coracle.entities.internal.leader;
 
+import dev.coracle.entities.internal.conversion.DeclaredSchemaChanges;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.RequestFailureReason;
@@ -30,6 +31,8 @@ record ResponseEncoder(
         ShardRequest.Versioned caller,
         String role,
         @Nullable VersionedCodec current) {
+    private static final ValueSchema VOID = ValueSchema.of(DeclaredSchemaChanges.NONE.typeOf(Void.class));
+
     static ResponseEncoder ofStates(ShardSchemas schemas, ShardRequest.Versioned caller) {
         return new ResponseEncoder(schemas, caller, SchemaHistory.STATE, schemas.own.state);
     }
@@ -50,6 +53,28 @@ record ResponseEncoder(
         return new ResponseEncoder(
                         schemas, caller, SchemaHistory.RESULT + untaggedName, own == null ? null : own.result())
                 .answer(result);
+    }
+
+    /**
+     * Returns true if the result of another command class can stand in for the caller's. The function for a removed
+     * command says nothing about results, so a different type must supply each of the caller's fields by name.
+     */
+    static boolean canSubstitute(ShardSchemas schemas, ShardRequest.Call caller, byte[] result) {
+        SchemaTaggedValue tagged = new SchemaTaggedValue(result);
+        ValueSchema writer = tagged.isInline() ? ValueSchema.of(tagged) : schemas.find(tagged.schemaId(), "");
+        ValueSchema wanted =
+                schemas.find(caller.schema(), SchemaHistory.RESULT + schemas.untaggedNameOf(caller.command()));
+        long wantedId = wanted == null ? caller.schema() : wanted.id;
+        if (wantedId == VOID.id || wantedId == tagged.schemaId()) {
+            return true;
+        }
+        if (wanted == null || writer == null || writer.id == VOID.id) {
+            return false;
+        }
+        return writer.type.toString().equals(wanted.type.toString())
+                || new SchemaToSchemaValueConverter(
+                                writer.type, wanted.type, SchemaToSchemaValueConverter.Mode.DECLARED_ONLY, List.of())
+                        .isComplete();
     }
 
     /** Encodes a stored value for the caller, and wraps it in a response. */

@@ -161,6 +161,15 @@ public final class ShardSchemas {
         return decode(own.requests, tagged.isTagged() ? "" : roleOfRequest(stored), stored);
     }
 
+    /** Returns true if a function converts a request to another class. */
+    public boolean isRemovedCommand(byte[] request) {
+        if (own.sharedMigrations.isEmpty()) {
+            return false;
+        }
+        String name = EntityRequestTypeRegistry.classOf(request);
+        return recorded.classNamed(name) == null && own.convertsRemovedCommand(name);
+    }
+
     public VersionedCodec rowsOf(String table) {
         return Objects.requireNonNull(own.tables.get(table), table).rows();
     }
