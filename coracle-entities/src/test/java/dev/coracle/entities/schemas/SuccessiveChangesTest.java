@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.coracle.effects.Once;
 import dev.coracle.entities.EntityRef;
 import dev.coracle.entities.EntityType;
+import dev.coracle.entities.EntityView;
+import dev.coracle.entities.Query;
 import dev.coracle.entities.Table;
 import dev.coracle.entities.TestEntities;
 import dev.coracle.entities.schemas.AccountVersions.Available;
@@ -422,5 +424,35 @@ class SuccessiveChangesTest {
         deploy(Held.BARE);
         migrate();
         assertThat(caller(Named.BARE).query(new Named.Get()).join()).isEqualTo(new Named.Account("Ann", 5));
+    }
+
+    sealed interface FromTo {
+        record Distance(int from, int to) implements FromTo, Query<Long, Integer> {
+            @Override
+            public Integer run(EntityView<Long> entity) {
+                return to - from;
+            }
+        }
+    }
+
+    sealed interface EndStart {
+        record Distance(int end, int start) implements EndStart, Query<Long, Integer> {
+            @Override
+            public Integer run(EntityView<Long> entity) {
+                return end - start;
+            }
+        }
+    }
+
+    @Test
+    void theFieldsOfAQueryAreRenamedOnlyByADeclaration() {
+        var older = caller(EntityType.of("accounts", Long.class, FromTo.class));
+        var newer = EntityType.of("accounts", Long.class, EndStart.class);
+        deploy(newer);
+        assertThatThrownBy(() -> older.query(new FromTo.Distance(3, 10)).join())
+                .hasMessageContaining("Distance.end has replaced the field from");
+        deploy(newer.renamedField(EndStart.Distance.class, "from", "start")
+                .renamedField(EndStart.Distance.class, "to", "end"));
+        assertThat(older.query(new FromTo.Distance(3, 10)).join()).isEqualTo(7);
     }
 }

@@ -72,7 +72,20 @@ public final class ShardValueReader {
                 && isUnknownCommand(writer)) {
             refuse(conversion.ambiguities.possiblyWidened);
         }
+        if (!conversion.assumedRenames.isEmpty() && codec.equals(recorded.own.requests) && isQuery(writer)) {
+            // No deployment checks the fields of a query, so nothing has warned of these assumptions.
+            refuse(conversion.assumedRenames.values().stream()
+                    .filter(field -> !acceptedRenames.contains(field))
+                    .map(ReplacedField::refusal)
+                    .toList());
+        }
         return conversion;
+    }
+
+    private boolean isQuery(ValueSchema request) {
+        return request.type.fieldNames().stream()
+                .map(recorded::classNamed)
+                .allMatch(own -> own != null && !own.isCommand());
     }
 
     /** Returns true if the shard has run a command from before a function, but never with the given schema. */
