@@ -234,6 +234,15 @@ final class HistoryModel {
                         field -> all.stream().anyMatch(other -> field.name.equals(other.name) && field.id != other.id));
     }
 
+    /** Returns true if the latest release boxes a field that was added after the given release. */
+    boolean boxesAddedField(int since) {
+        return Stream.of(Part.values())
+                .anyMatch(part -> version(latest(), part).fields.stream()
+                        .anyMatch(field -> field.type == Type.BOXED
+                                && version(since, part).withId(field.id) == null
+                                && version(latest() - 1, part).withId(field.id) != null));
+    }
+
     /** Returns true if the latest release has a name that was gone after a function since the given release. */
     boolean reusesInputName(int since) {
         for (Part part : Part.values()) {

@@ -119,6 +119,13 @@ final class HistoryRun {
             call(next, current);
         }
         boolean passesBuild = passesBuild(next);
+        if (!passesBuild
+                && trace.get(trace.size() - 1).contains("would misread a backup")
+                && model.boxesAddedField(oldest)) {
+            // Hosts accept this release, because they know the field's original type.
+            usesSchemaFile = false;
+            passesBuild = true;
+        }
         String refusal = tryDeploy(shard, next);
         require(refusal.isEmpty() || !passesBuild || !usesSchemaFile, "checkSchema has missed: " + refusal);
         if (refusal.contains("older backup") && model.repeatsLayout(0)) {
@@ -457,7 +464,7 @@ final class HistoryRun {
         String subject = what + " of release " + value.release + " in " + reader;
         try {
             Map<Integer, Long> actual = reader.parse(read.get());
-            if (expected != null && what.equals("a copy") && !model.alwaysUsesRevisions()) {
+            if (expected != null && what.equals("a copy") && !model.alwaysUsesRevisions() && !usesSchemaFile) {
                 // A copy and its reader are the same whether a field was added as a box, or was boxed later.
                 expected.entrySet()
                         .removeIf(field -> field.getValue() == 0

@@ -93,6 +93,17 @@ record SchemaChangeCheck(RecordedSchemas recorded, List<RoleHistory> topics, boo
                 .toList();
     }
 
+    /** Describes the live schemas that a new cluster would misread, for a check that can still prevent the change. */
+    List<String> changesThatOutdateBackups() {
+        return recorded.history.entries().stream()
+                .filter(entry -> entry.isLive() && needsHistory(entry))
+                .map(entry -> "A new cluster would misread a backup or export file that has "
+                        + recorded.schemaOf(entry).type.describe() + " as the " + entry.role()
+                        + ". Make this change with a migrate function for the enclosing record, and give that record a"
+                        + " higher @SchemaRevision")
+                .toList();
+    }
+
     private boolean needsHistory(Entry entry) {
         RoleHistory role = recorded.historyOf(entry.role());
         if (role == null) {

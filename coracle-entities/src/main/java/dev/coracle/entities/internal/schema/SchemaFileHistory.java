@@ -19,7 +19,8 @@ import java.util.TreeMap;
 final class SchemaFileHistory {
     static final String EARLIER = "#earlier ";
     static final String RETIREMENT_ADVICE = "Once `coracle entities migrate` reports in every cluster that the"
-            + " declarations can be deleted, delete the lines of the schema file that begin with #earlier";
+            + " declarations can be deleted, and you need no older backup or export file, delete the lines of the"
+            + " schema file that begin with #earlier";
 
     private static final String CURRENT = "#current ";
     private static final Codec<Line> CODEC = Codec.records(Line.class);

@@ -57,6 +57,9 @@ public final class SchemaTextFile {
             SchemaChangeCheck check = new SchemaChangeCheck(recorded);
             List<String> problems = new ArrayList<>(check.undeclaredChanges());
             problems.addAll(check.assumedRenames());
+            if (problems.isEmpty()) {
+                problems.addAll(check.changesThatOutdateBackups());
+            }
             if (!problems.isEmpty()) {
                 if (stored.contains("\n" + SchemaFileHistory.EARLIER)) {
                     problems.add(SchemaFileHistory.RETIREMENT_ADVICE);
