@@ -74,6 +74,10 @@ final class TlsFileGenerator {
         } else {
             AclFileAttributeView access =
                     Files.getFileAttributeView(Files.createFile(file), AclFileAttributeView.class);
+            if (access == null) {
+                Files.delete(file);
+                throw new IOException(file + ": this file system cannot restrict access to the key; choose another");
+            }
             access.setAcl(List.of(AclEntry.newBuilder()
                     .setType(AclEntryType.ALLOW)
                     .setPrincipal(access.getOwner())
