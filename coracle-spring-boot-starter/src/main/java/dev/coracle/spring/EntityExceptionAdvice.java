@@ -19,12 +19,6 @@ import org.springframework.web.bind.annotation.ExceptionHandler;
  */
 @ControllerAdvice
 final class EntityExceptionAdvice extends RaftExceptionAdvice {
-    /**
-     * The start of the error message for an entity command that hung. A hung command should get HTTP status 500 rather
-     * than 409 (Conflict), and only its message distinguishes it from other refused commands.
-     */
-    private static final String HUNG_CALL = Phrase.HUNG_CALL.words();
-
     @Override
     ProblemDetail report(RaftException failure) {
         if (failure.getCause() instanceof Refusal refusal) {
@@ -34,8 +28,8 @@ final class EntityExceptionAdvice extends RaftExceptionAdvice {
             return badRequest(invalid);
         }
         ProblemDetail problem = super.report(failure);
-        if (failure.certainty() == RaftException.Certainty.NOT_DONE
-                && String.valueOf(failure.getMessage()).startsWith(HUNG_CALL)) {
+        // A hung command is the server's fault, and only its message distinguishes it from other refused commands.
+        if (failure.certainty() == RaftException.Certainty.NOT_DONE && Phrase.HUNG_CALL.begins(failure.getMessage())) {
             problem.setStatus(500);
         }
         return problem;

@@ -49,8 +49,6 @@ class RaftExceptionAdvice {
             "the query .*" + Pattern.quote(Phrase.QUERY_NOT_RETRIED.words()),
             Pattern.quote(Phrase.NO_QUERIES.words())));
 
-    private static final String REUSED_KEY = Phrase.REUSED_KEY.words();
-
     /**
      * The time at which each kind of failure was last logged. Logging is rate-limited, since an election fails all
      * pending requests together.
@@ -160,7 +158,7 @@ class RaftExceptionAdvice {
         if (failure.kind() == RaftException.Kind.RESULT_GONE) {
             return "The request was already processed, but its result is no longer available.";
         }
-        if (String.valueOf(failure.getMessage()).startsWith(REUSED_KEY)) {
+        if (Phrase.REUSED_KEY.begins(failure.getMessage())) {
             return "The idempotency key was already used for another request. Use a unique key for each request.";
         }
         return switch (failure.certainty()) {

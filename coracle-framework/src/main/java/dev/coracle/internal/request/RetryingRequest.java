@@ -47,12 +47,6 @@ public final class RetryingRequest<T extends @Nullable Object>
     private static final Failure SEND_FAILED = ReplyCallbackFactory.failure(
             Failure.Kind.UNKNOWN, "an error in this process interrupted the sending of the request");
 
-    /**
-     * The text that identifies the error "this request has unknown fields". It is part of that error's message in every
-     * release.
-     */
-    private static final String UNKNOWN_FIELDS = Phrase.UNKNOWN_FIELDS.words();
-
     private final LeaderRequestRouter route;
     private final long number;
     private volatile LeaderTask<T> task;
@@ -302,7 +296,7 @@ public final class RetryingRequest<T extends @Nullable Object>
     @Override
     public void failed(Failure failure) {
         Supplier<LeaderTask<T>> older = fallback;
-        if (older != null && !hasEnded() && failure.text().contains(UNKNOWN_FIELDS)) {
+        if (older != null && !hasEnded() && Phrase.UNKNOWN_FIELDS.isIn(failure.text())) {
             fallback = null;
             task = older.get();
             route.park(this, 0);
