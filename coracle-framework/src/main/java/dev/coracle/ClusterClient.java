@@ -212,7 +212,8 @@ public final class ClusterClient implements AutoCloseable {
     /**
      * Asks the members when the last scheduled or manual backup of the whole cluster was completed.
      *
-     * @return a future that completes with the latest time that a responding member reports, if there is any
+     * @return a future that completes with the latest time that a responding member reports, if there is any. It fails
+     *     if no member responds, or if the client's certificate lacks the required role
      */
     public CompletableFuture<Optional<Instant>> lastBackup() {
         return calls.lastBackup();

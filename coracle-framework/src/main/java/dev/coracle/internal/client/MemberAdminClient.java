@@ -117,26 +117,31 @@ public final class MemberAdminClient {
         return run(timeout, () -> find().thenCompose(this::reports));
     }
 
-    /** Returns the latest backup time that any responding member knows. */
+    /** Returns the latest backup time that any responding member knows. Fails if no member responds. */
     public CompletableFuture<Optional<Instant>> lastBackup() {
+        return run(timeout, () -> find().thenCompose(this::latestBackupTime));
+    }
+
+    private CompletableFuture<Optional<Instant>> latestBackupTime(MembersReply found) {
         Duration limit = Collections.min(List.of(MemberStatusRpc.TIMEOUT, timeout.dividedBy(2)));
-        return run(
-                timeout,
-                () -> find().thenCompose(found -> found.list().members().stream()
-                                .map(member -> call(
-                                                found.clusterId(),
-                                                member.address(),
-                                                CallKind.LAST_BACKUP,
-                                                new byte[Long.BYTES],
-                                                limit)
-                                        .thenApply(RpcClientUtils.decoding(
-                                                member.address(), reply -> new ByteReader(reply).int64("timeMillis")))
-                                        .exceptionally(unavailable -> 0L))
-                                .reduce(
-                                        CompletableFuture.completedFuture(0L),
-                                        (one, other) -> one.thenCombine(other, Math::max)))
+        List<CompletableFuture<Long>> responses = found.list().members().stream()
+                .map(Member::address)
+                .map(address -> call(found.clusterId(), address, CallKind.LAST_BACKUP, new byte[Long.BYTES], limit)
                         .thenApply(
-                                millis -> millis == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(millis))));
+                                RpcClientUtils.decoding(address, reply -> new ByteReader(reply).int64("timeMillis"))))
+                .toList();
+        return CompletableFuture.allOf(responses.toArray(CompletableFuture<?>[]::new))
+                .handle((done, error) -> {
+                    if (error != null && responses.stream().allMatch(CompletableFuture::isCompletedExceptionally)) {
+                        throw new CompletionException(asIoException(error));
+                    }
+                    return responses.stream()
+                            .map(response ->
+                                    response.exceptionally(unavailable -> 0L).join())
+                            .filter(millis -> millis != 0)
+                            .max(Long::compare)
+                            .map(Instant::ofEpochMilli);
+                });
     }
 
     /**

@@ -155,6 +155,22 @@ class CertificateRolesTest {
     }
 
     @Test
+    void lastBackupFailsIfEveryMemberRefusesTheRequest() throws Exception {
+        TestCertificate client = generate("client", HERE + ",uri:coracle:client");
+        String trusted = member.certificate() + client.certificate();
+        try (var strict = builder(member.files(directory, "backedUp", trusted))
+                        .certificateRoles(true)
+                        .start();
+                ClusterClient cluster = ClusterClient.open(
+                        List.of(strict.raftAddress()),
+                        client.files(directory, "client", trusted).channel())) {
+            assertThat(cluster.members().join()).hasSize(1);
+
+            assertThat(catchThrowable(cluster.lastBackup()::join)).hasMessageContaining("coracle:administrator");
+        }
+    }
+
+    @Test
     void aClientWithoutARoleIsRefusedForGood() throws Exception {
         TestCertificate plain = generate("plain", HERE);
         String trusted = member.certificate() + plain.certificate();
