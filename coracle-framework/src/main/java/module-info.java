@@ -17,6 +17,8 @@ module dev.coracle {
             dev.coracle.entities;
     exports dev.coracle.internal.records to
             dev.coracle.entities;
+    exports dev.coracle.internal.settings to
+            dev.coracle.cli;
     exports dev.coracle.internal.status to
             dev.coracle.etcd;
 }
