@@ -105,6 +105,20 @@ class RetriesAcrossVersionsTest {
         record Note(long number) implements Request, Count {}
     }
 
+    /** Follows {@link One}, which already has the successor of the removed command. */
+    interface Merged {
+        EntityType<Long> TYPE = EntityType.of("accounts", Long.class, Request.class)
+                .migrate(One.Book.class, Request.class, old -> new Pay(new One.Euros(old.euros())));
+
+        sealed interface Request {}
+
+        record Pay(One.Money money) implements Request, Count {}
+
+        record Ship(One.Speed speed) implements Request, Count {}
+
+        record Note(int number, String channel) implements Request, Count {}
+    }
+
     private static final List<EntityType<Long>> VERSIONS = List.of(One.TYPE, Two.TYPE, Three.TYPE);
 
     private RedeployableShard shard;
@@ -131,6 +145,25 @@ class RetriesAcrossVersionsTest {
     void aRetryOfARemovedCommandFailsOnlyWhileTheLeaderLacksTheFunction() {
         assertThat(failedRetries(new One.Book(5), new Two.Post(500), new Three.Post(500)))
                 .allMatch(failure -> failure.endsWith("leader 0: " + RETRY));
+    }
+
+    @Test
+    void anOlderLeaderRecognizesAnIdenticalRetryOfARemovedCommand() {
+        start(0);
+        shard.deploy(Merged.TYPE);
+        assertThat(call(0, new One.Book(5))).isEqualTo(DONE_ONCE);
+        shard.deploy(One.TYPE);
+        assertThat(call(0, new One.Book(5))).isEqualTo(DONE_ONCE);
+        assertThat(call(0, new One.Book(6))).isEqualTo(REFUSED);
+    }
+
+    @Test
+    void aRetryMayFillAFieldThatTheFirstCallerLacked() {
+        start(0);
+        var ann = shard.deploy(Merged.TYPE).of("ann");
+        assertThat(call(0, new One.Note(5))).isEqualTo(DONE_ONCE);
+        assertThat(ann.call(new Merged.Note(5, "web"), Once.key("k")).join()).isEqualTo(1);
+        assertThat(ann.call(new Merged.Note(6, "web"), Once.key("k"))).isCompletedExceptionally();
     }
 
     @Test

@@ -24,10 +24,16 @@ import org.jspecify.annotations.Nullable;
  */
 record CommandFingerprint(byte[] command, ValueSchema schema) {
     /**
-     * Returns the fingerprint of a command that has run. The command is converted to the leader's schema first, because
-     * the shard stores that schema and can look it up when a retry arrives.
+     * Returns the fingerprint of a command that has run. If the shard can look up the sender's schema later, the command
+     * stays as it was sent, so that a leader of any version recognizes an identical retry.
      */
     static CommandFingerprint of(byte[] request, ShardSchemas schemas) {
+        return schemas.recorded().isTag(new SchemaTaggedValue(request).schemaId())
+                ? asSent(request, schemas)
+                : inOwnSchema(request, schemas);
+    }
+
+    private static CommandFingerprint inOwnSchema(byte[] request, ShardSchemas schemas) {
         CommandFingerprint sent = asSent(request, schemas);
         SchemaVersion.RequestClass own = schemas.own.classNamed(EntityRequestTypeRegistry.classOf(sent.command));
         if (own != null
@@ -66,7 +72,7 @@ record CommandFingerprint(byte[] command, ValueSchema schema) {
         try {
             ValueSchema original = schemaOf(kept, SchemaHistory.REQUEST + schemas.untaggedNameOf(request), schemas);
             CommandFingerprint sent = asSent(request, schemas);
-            CommandFingerprint converted = of(request, schemas);
+            CommandFingerprint converted = inOwnSchema(request, schemas);
             if (sent.matches(original, kept) || converted.matches(original, kept)) {
                 return true;
             }

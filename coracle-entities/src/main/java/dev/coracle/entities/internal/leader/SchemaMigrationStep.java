@@ -251,10 +251,13 @@ final class SchemaMigrationStep {
             inUse.add(usageKey(command.id, SchemaHistory.REQUEST + name));
             long resultSchema = new SchemaTaggedValue(kept.result()).schemaId();
             inUse.add(usageKey(resultSchema, SchemaHistory.RESULT + name));
-            // An imported result was converted to the current schema, but its command was not. The command's class may
-            // have been renamed since, so also use the current name.
-            if (kept.importedSchema() != null) {
-                inUse.add(usageKey(resultSchema, SchemaHistory.RESULT + schemas.own.currentName(name)));
+            // The result may come from a later version, in which the command was renamed or replaced by any other.
+            inUse.add(usageKey(resultSchema, SchemaHistory.RESULT + schemas.own.currentName(name)));
+            if (schemas.own.classNamed(name) == null) {
+                recorded.history.entries().stream()
+                        .filter(entry ->
+                                entry.schemaId() == resultSchema && entry.role().startsWith(SchemaHistory.RESULT))
+                        .forEach(entry -> inUse.add(usageKey(entry)));
             }
         }
     }

@@ -8,6 +8,7 @@ import dev.coracle.entities.internal.format.SchemaHistory;
 import dev.coracle.entities.internal.format.SchemaHistory.Entry;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +30,7 @@ public final class RecordedSchemas {
 
     private final Map<String, RoleHistory> roles = new ConcurrentHashMap<>();
     private final Map<String, ValueSchema> untagged = new HashMap<>();
+    private final Set<Long> tags = new HashSet<>();
 
     /** Maps each table's current name to its stored name, which is the name used in its row keys. */
     private final Map<String, String> storedNames = new TreeMap<>();
@@ -40,9 +42,13 @@ public final class RecordedSchemas {
         this.own = own;
         this.history = history;
         this.schemas = schemas;
-        history.entries().stream()
-                .filter(Entry::isUntagged)
-                .forEach(entry -> untagged.put(entry.role(), schemaOf(entry)));
+        for (Entry entry : history.entries()) {
+            if (entry.isUntagged()) {
+                untagged.put(entry.role(), schemaOf(entry));
+            } else {
+                tags.add(entry.schemaId());
+            }
+        }
         assignStoredNames();
         history.entries().stream()
                 .filter(entry -> entry.isLive() && entry.role().startsWith(SchemaHistory.REQUEST))
@@ -102,6 +108,11 @@ public final class RecordedSchemas {
      */
     public @Nullable ValueSchema untagged(String role) {
         return untagged.get(role);
+    }
+
+    /** Returns true if stored values may be tagged with this ID. The history keeps such a schema permanently. */
+    public boolean isTag(long schemaId) {
+        return tags.contains(schemaId);
     }
 
     /** Returns a table's stored name, which is the name used in its row keys and survives renames. */
