@@ -222,8 +222,7 @@ public interface EntityType<S> {
      * <p>If a new {@link SchemaRevision} keeps the names or types of a record's fields, an earlier function that creates or reads
      * the record still compiles, although it was written for the former meaning. Coracle rejects such an entity type until
      * you have reviewed those functions and added this declaration. The declaration converts no data.
-     * It also confirms that a function which you restore is meant only for an earlier revision. Delete it together with
-     * the last function that returns the class.
+     * Delete it together with the last function that returns the class.
      *
      * @param revision the revision that {@code type} has now
      * @throws IllegalArgumentException if {@code type} has another revision

@@ -29,6 +29,8 @@ class EarlierFunctionsTest {
 
         EntityType<Account> TYPE = EntityType.of("accounts", Account.class, Request.class)
                 .migrate(Second.Account.class, old -> new Account(old.amount() + 1));
+        EntityType<Account> CHAINED =
+                TYPE.migrate(Wide.Account.class, Second.Account.class, old -> new Second.Account(old.amount() * 100));
     }
 
     interface Graded {
@@ -68,12 +70,10 @@ class EarlierFunctionsTest {
         shard.deploy(Second.TYPE);
         var unedited = SameFields.TYPE.migrate(Wide.Account.class, old -> new SameFields.Account(old.amount() * 100));
         assertThatThrownBy(() -> shard.deploy(unedited)).hasMessageContaining(".reviewedMigrations(Account.class, 3)");
-        var chained = SameFields.TYPE.migrate(
-                Wide.Account.class, Second.Account.class, old -> new Second.Account(old.amount() * 100));
         var direct = SameFields.TYPE
                 .migrate(Wide.Account.class, old -> new SameFields.Account(old.amount() * 100 + 1))
                 .reviewedMigrations(SameFields.Account.class, 3);
-        for (var type : List.of(chained, direct)) {
+        for (var type : List.of(SameFields.CHAINED, direct)) {
             assertThat(shard.deploy(type).of("a").find().join()).contains(new SameFields.Account(501));
         }
     }

@@ -18,6 +18,7 @@ import dev.coracle.entities.schemas.AccountVersions.Held;
 import dev.coracle.entities.schemas.AccountVersions.Limited;
 import dev.coracle.entities.schemas.AccountVersions.Named;
 import dev.coracle.entities.schemas.AccountVersions.Reordered;
+import dev.coracle.entities.schemas.AccountVersions.Small;
 import dev.coracle.entities.schemas.AccountVersions.Wide;
 import dev.coracle.entities.schemas.FunctionInputsTest.Fee;
 import dev.coracle.entities.schemas.FunctionInputsTest.Money;
@@ -235,12 +236,27 @@ class EventConversionTest {
     @ParameterizedTest
     @ValueSource(ints = {9, 10})
     void anEventKeepsItsRevisionAlthoughItsLeaderHadNoPublisher(int laterLevel) {
-        shard.deploy(Second.BARE)
+        shard.deploy(Second.TYPE)
                 .of("a")
                 .call(new Second.Put(new Second.Account(7)))
                 .join();
-        deploy(Second.TYPE.reviewedMigrations(Second.Account.class, 2), laterLevel);
+        deploy(Second.TYPE, laterLevel);
         assertThat(published(topic(Second.Account.class))).containsExactly(new Second.Account(7));
+    }
+
+    @Test
+    void aForgottenRevisionOfAnEventIsRefusedButARollbackIsNot() {
+        record Copy(long amount) {}
+        var bare = Named.BARE;
+        var converting = bare.migrate(Small.Account.class, Second.Account.class, old -> new Second.Account(1));
+        var withTwin = bare.migrate(Wide.Account.class, Second.Account.class, old -> new Second.Account(1));
+        shard.level = 10;
+        shard.directory.topics = List.of(topic(Second.Account.class));
+        List.of(withTwin, bare, withTwin, converting).forEach(shard::deploy);
+        var forgetful = converting
+                .migrate(Copy.class, Second.Account.class, old -> new Second.Account(1))
+                .reviewedMigrations(Second.Account.class, 2);
+        assertThat(shard.tryDeploy(forgetful)).contains("Annotate Account with @SchemaRevision(3)");
     }
 
     @Test

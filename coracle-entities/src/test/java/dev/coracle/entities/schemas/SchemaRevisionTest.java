@@ -19,6 +19,7 @@ import dev.coracle.entities.schemas.AccountVersions.Named;
 import dev.coracle.entities.schemas.AccountVersions.Small;
 import dev.coracle.entities.schemas.AccountVersions.Store;
 import dev.coracle.entities.schemas.AccountVersions.Wide;
+import dev.coracle.entities.schemas.EarlierFunctionsTest.SameFields;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -108,9 +109,9 @@ class SchemaRevisionTest {
         RedeployableShard target = new RedeployableShard();
         target.deploy(Second.BARE);
         assertThatThrownBy(() -> target.importFile(file)).hasMessageContaining(".migrate(OldAccount.class");
-        target.deploy(Second.TYPE.reviewedMigrations(Second.Account.class, 2));
+        var accounts = target.deploy(SameFields.CHAINED);
         target.importFile(file);
-        assertThat(target.caller(Second.TYPE).of("a").find().join()).contains(new Second.Account(500));
+        assertThat(accounts.of("a").find().join()).contains(new SameFields.Account(501));
     }
 
     @Test
@@ -255,9 +256,21 @@ class SchemaRevisionTest {
         shard.admin().migrate(progress -> {}).join();
         shard.deploy(Second.BARE);
         var restored = Second.TYPE.tables(Table.of("later", Long.class, Long.class));
-        assertThat(shard.tryDeploy(restored)).contains("@SchemaRevision(3)", ".reviewedMigrations(Account.class, 2)");
-        var accounts = shard.deploy(restored.reviewedMigrations(Second.Account.class, 2));
-        assertThat(accounts.of("a").find().join()).contains(new Second.Account(500));
+        assertThat(shard.tryDeploy(restored)).contains("@SchemaRevision(3)", "a copy that has revision 2");
+        var accounts = shard.deploy(SameFields.CHAINED);
+        assertThat(accounts.of("a").find().join()).contains(new SameFields.Account(501));
+    }
+
+    @Test
+    void aReviewDoesNotHideAForgottenRevision() {
+        record Copy(long amount) {}
+        shard.deploy(Small.BARE);
+        var reviewed = Second.BARE
+                .migrate(Small.Account.class, old -> new Second.Account(old.amount() * 100L))
+                .reviewedMigrations(Second.Account.class, 2);
+        shard.deploy(reviewed);
+        assertThat(shard.tryDeploy(reviewed.migrate(Copy.class, old -> new Second.Account(old.amount() * 10))))
+                .contains("Annotate Account with @SchemaRevision(3)");
     }
 
     @Test

@@ -45,16 +45,8 @@ final class DeclarationAdvice {
                 + ", and may have been written before its revision " + revised.revision + ". Their results do not pass"
                 + " the function from " + former.name + ". If several functions return " + revised.name
                 + ", give each input its own @SchemaRevision, and let each function return the next input. Otherwise"
-                + " make sure that they are correct for the new revision, and add "
-                + reviewed(revised);
-    }
-
-    static String possiblyRestored(SchemaTypeNode input, SchemaTypeNode to) {
-        return forgottenRevision(input, to) + ". If the stored values need no function, add " + reviewed(to);
-    }
-
-    private static String reviewed(SchemaTypeNode type) {
-        return ".reviewedMigrations(" + type.name + ".class, " + type.revision + ")";
+                + " make sure that they are correct for the new revision, and add .reviewedMigrations(" + revised.name
+                + ".class, " + revised.revision + ")";
     }
 
     static String cycle(SchemaTypeNode from) {

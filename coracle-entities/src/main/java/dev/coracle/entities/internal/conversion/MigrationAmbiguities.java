@@ -40,13 +40,10 @@ public final class MigrationAmbiguities {
     }
 
     void noteUnchangedRevision(SchemaTypeNode from, SchemaTypeNode to, ValueMigration function) {
-        SchemaTypeNode input = function.input();
-        String layout = ValueMigration.layoutOf(from);
-        if (from.hasFunctionUnknownTo(to) || !layout.equals(ValueMigration.layoutOf(to))) {
-            forgottenRevisions.add(DeclarationAdvice.forgottenRevision(input, to));
-        } else if (!function.isReviewed()) {
-            possiblyRestored.add(DeclarationAdvice.possiblyRestored(input, to));
-        }
+        boolean mayBeRestored =
+                !from.hasFunctionUnknownTo(to) && ValueMigration.layoutOf(from).equals(ValueMigration.layoutOf(to));
+        (mayBeRestored ? possiblyRestored : forgottenRevisions)
+                .add(DeclarationAdvice.forgottenRevision(function.input(), to));
     }
 
     void noteIfPossiblyNewer(SchemaTypeNode from, SchemaTypeNode to) {

@@ -1,5 +1,6 @@
 package dev.coracle.entities.internal.conversion;
 
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -13,6 +14,7 @@ public final class MigrationReviewCheck {
 
     /** Throws unless the application has declared each such function as reviewed. */
     public static void requireReviewed(List<ValueMigration> functions) {
+        List<String> problems = new ArrayList<>();
         for (ValueMigration change : functions) {
             SchemaTypeNode revised = change.target().type;
             if (!revised.isRevised() || change.isReviewed()) {
@@ -23,8 +25,11 @@ public final class MigrationReviewCheck {
                     .map(other -> other.input().name)
                     .toList();
             if (!others.isEmpty()) {
-                throw new IllegalArgumentException(DeclarationAdvice.review(others, change.input(), revised));
+                problems.add(DeclarationAdvice.review(others, change.input(), revised));
             }
+        }
+        if (!problems.isEmpty()) {
+            throw new IllegalArgumentException(String.join(".\n", problems));
         }
     }
 

@@ -43,7 +43,15 @@ record SchemaChangeCheck(RecordedSchemas recorded, List<RoleHistory> topics, boo
                     : Stream.concat(
                             role.redeclaredInputsOf(entry).stream(), role.misorderedFunctionsOf(entry).stream());
         });
-        return Stream.of(cycles, newCycles, unreadable, misreadFiles, confusableMerges().stream())
+        // Refusing such events instead would stop their topic after a rollback to a version with a deleted function.
+        Stream<String> unrevisedEvents = topics.stream()
+                .flatMap(topic ->
+                        topic
+                                .conversionOf(Objects.requireNonNull(topic.previous))
+                                .ambiguities
+                                .possiblyRestored
+                                .stream());
+        return Stream.of(cycles, newCycles, unreadable, misreadFiles, unrevisedEvents, confusableMerges().stream())
                 .flatMap(problems -> problems)
                 .distinct()
                 .toList();
