@@ -181,8 +181,9 @@ public interface EntityType<S> {
      * If the function throws, the request that read the value fails, and the value stays unchanged. An older version of
      * the application cannot read a converted value.
      *
-     * <p>Give {@code current} a higher {@link SchemaRevision} than {@code former}. Otherwise Coracle must infer from a
-     * value's fields whether the value needs the function, and a new cluster cannot notice that the function was deleted.
+     * <p>Annotate both classes with a {@link SchemaRevision}, and give {@code current} the higher one. Without revisions,
+     * Coracle must infer from a value's fields whether the value needs the function, and a new cluster cannot notice that
+     * the function was deleted.
      *
      * @param former a class with the fields or constants that {@code current} had before. To convert a class that was
      *     removed from a sealed interface, keep that class's simple name, and pass the interface as {@code current}

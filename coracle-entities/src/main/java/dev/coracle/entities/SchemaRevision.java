@@ -10,6 +10,7 @@ import java.lang.annotation.Target;
  * Numbers the versions of a record or an enum that entities store or send. A class without this annotation has revision 1.
  *
  * <pre>{@code
+ * @SchemaRevision(1)
  * record WalletV1(long cents) {}
  *
  * @SchemaRevision(2)
@@ -20,7 +21,8 @@ import java.lang.annotation.Target;
  * functions that lead from its revision to the current one. It is refused if a function is missing, and so is a value of
  * a later revision.
  *
- * <p>Increase the number in the release that adds a function. Keep it when you delete the function, and never reuse it.
+ * <p>Increase the number in the release that adds a function, and annotate the function's input with the previous number,
+ * even if that is 1. Keep the number when you delete the function, and never reuse it.
  * Earlier functions that create or read the annotated class then work with its new meaning, so
  * {@linkplain EntityType#reviewedMigrations review them}.
  */

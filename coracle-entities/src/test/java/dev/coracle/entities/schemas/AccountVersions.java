@@ -7,6 +7,7 @@ import dev.coracle.entities.Entity;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.EntityView;
 import dev.coracle.entities.Query;
+import dev.coracle.entities.SchemaRevision;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Map;
@@ -119,6 +120,7 @@ interface AccountVersions {
     }
 
     interface Small {
+        @SchemaRevision(1)
         record Account(int amount) {}
 
         sealed interface Request {}
@@ -131,6 +133,7 @@ interface AccountVersions {
     }
 
     interface Wide {
+        @SchemaRevision(1)
         record Account(long amount) {}
 
         sealed interface Request {}
@@ -144,6 +147,7 @@ interface AccountVersions {
     }
 
     interface Limited {
+        @SchemaRevision(1)
         record Account(long amount, int limit) {}
 
         sealed interface Request {}
@@ -181,6 +185,7 @@ interface AccountVersions {
     }
 
     interface Euros {
+        @SchemaRevision(1)
         record Account(long euros) {}
 
         sealed interface Request {}

@@ -87,7 +87,9 @@ class EarlierFunctionsTest {
 
     @Test
     void theFunctionsOfEnclosingRecordsNeedAReviewForEachRevision() {
+        @SchemaRevision(1)
         record AccountV1(Money amount) {}
+        @SchemaRevision(1)
         record MoneyV1(long cents) {}
         var creating = Enclosing.BARE.migrate(Wide.Account.class, old -> null);
         var reading = Second.BARE.migrate(AccountV1.class, old -> null);
@@ -101,7 +103,9 @@ class EarlierFunctionsTest {
 
     @Test
     void aFunctionThatReadsARemainingFieldNeedsAReview() {
+        @SchemaRevision(1)
         record AccountV1(Money amount) {}
+        @SchemaRevision(1)
         record MoneyV1(long cents, int tax) {}
         var type = Second.BARE.migrate(AccountV1.class, old -> null).migrate(MoneyV1.class, Money.class, old -> null);
         assertThatThrownBy(() -> shard.deploy(type)).hasMessageContaining(".reviewedMigrations(Money.class, 2)");

@@ -7,8 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.Codec;
 import dev.coracle.effects.Topic;
+import dev.coracle.entities.Command;
+import dev.coracle.entities.Entity;
 import dev.coracle.entities.EntityRef;
 import dev.coracle.entities.EntityType;
+import dev.coracle.entities.Table;
 import dev.coracle.entities.TestEntities;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.SchemaTaggedValue;
@@ -18,7 +21,6 @@ import dev.coracle.entities.schemas.AccountVersions.Held;
 import dev.coracle.entities.schemas.AccountVersions.Limited;
 import dev.coracle.entities.schemas.AccountVersions.Named;
 import dev.coracle.entities.schemas.AccountVersions.Reordered;
-import dev.coracle.entities.schemas.AccountVersions.Small;
 import dev.coracle.entities.schemas.AccountVersions.Wide;
 import dev.coracle.entities.schemas.FunctionInputsTest.Fee;
 import dev.coracle.entities.schemas.FunctionInputsTest.Money;
@@ -245,18 +247,28 @@ class EventConversionTest {
     }
 
     @Test
-    void aForgottenRevisionOfAnEventIsRefusedButARollbackIsNot() {
-        record Copy(long amount) {}
-        var bare = Named.BARE;
-        var converting = bare.migrate(Small.Account.class, Second.Account.class, old -> new Second.Account(1));
-        var withTwin = bare.migrate(Wide.Account.class, Second.Account.class, old -> new Second.Account(1));
+    void aWaitingEventIsPublishedOnceItsForgottenFunctionIsDeployed() {
+        var bare = EntityType.of("accounts", Long.class, EmitOld.class);
         shard.level = 10;
+        shard.directory.topics = List.of(topic(Wide.Account.class));
+        shard.deploy(bare).of("a").call(new EmitOld.Emit()).join();
         shard.directory.topics = List.of(topic(Second.Account.class));
-        List.of(withTwin, bare, withTwin, converting).forEach(shard::deploy);
-        var forgetful = converting
-                .migrate(Copy.class, Second.Account.class, old -> new Second.Account(1))
-                .reviewedMigrations(Second.Account.class, 2);
-        assertThat(shard.tryDeploy(forgetful)).contains("Annotate Account with @SchemaRevision(3)");
+        shard.deploy(bare.tables(Table.of("later", Long.class, Long.class)));
+        assertThatThrownBy(() -> published(topic(Second.Account.class)))
+                .hasMessageContaining("Keep the class @SchemaRevision(1) Account(long amount)");
+        shard.deploy(bare.tables(Table.of("later", Long.class, Long.class))
+                .migrate(Wide.Account.class, Second.Account.class, old -> new Second.Account(old.amount() * 100)));
+        assertThat(published(topic(Second.Account.class))).containsExactly(new Second.Account(500));
+    }
+
+    sealed interface EmitOld {
+        record Emit() implements EmitOld, Command<Long, Void> {
+            @Override
+            public Void run(Entity<Long> entity) {
+                entity.emit(topic(Wide.Account.class), new Wide.Account(5));
+                return null;
+            }
+        }
     }
 
     @Test

@@ -24,14 +24,17 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that a function receives only the values and fields that it was written for. */
 class FunctionInputsTest {
+    @SchemaRevision(1)
     record Price(long amount, int tax) {}
 
+    @SchemaRevision(1)
     record Fee(long amount) {}
 
     @SchemaRevision(2)
     record Money(long cents) {}
 
     interface Separate {
+        @SchemaRevision(1)
         record Account(Price price, Fee fee) {}
 
         sealed interface Request {}
@@ -89,6 +92,7 @@ class FunctionInputsTest {
     }
 
     interface NewResult {
+        @SchemaRevision(1)
         record ReceiptV1(long amount, String holder) {}
 
         @SchemaRevision(2)
@@ -111,6 +115,7 @@ class FunctionInputsTest {
 
     @Test
     void aLaterDropDoesNotTakeARenamedFieldFromAFunction() {
+        @SchemaRevision(1)
         record AccountV1(long net) {}
         var put = new Euros.Put(new Euros.Account(5));
         shard.deploy(Euros.BARE).of("a").call(put).join();
@@ -198,6 +203,7 @@ class FunctionInputsTest {
 
     @Test
     void aBackupOfEqualClassesIsReadUnlessEachSeemsToHaveItsOwnFunction() {
+        @SchemaRevision(1)
         record AccountV2(long amount, int tax) {}
         record FeeV2(long amount, int tax) {}
         var accounts = shard.deploy(Wide.BARE.tables(Table.of("fees", Long.class, Fee.class)));
@@ -268,6 +274,7 @@ class FunctionInputsTest {
     /** Released notes must stay readable: add a case instead of changing these strings. */
     @Test
     void theNotesOfInputsKeepTheirStoredForm() {
+        @SchemaRevision(1)
         record AccountV1(long net) {}
         shard.deploy(Named.BARE);
         var type = Gross.BARE.migrate(AccountV1.class, old -> new Gross.Account(old.net));

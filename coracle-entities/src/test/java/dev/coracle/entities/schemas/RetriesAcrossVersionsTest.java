@@ -64,6 +64,7 @@ class RetriesAcrossVersionsTest {
 
         record Cents(long amount) implements Money {}
 
+        @SchemaRevision(1)
         enum Speed {
             FAST
         }

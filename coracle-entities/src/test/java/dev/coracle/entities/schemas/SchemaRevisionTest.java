@@ -232,6 +232,7 @@ class SchemaRevisionTest {
 
     @Test
     void aSecondFunctionWithTheFirstOnesInputNeedsANewRevisionToo() {
+        @SchemaRevision(1)
         record AccountV2(long amount) {}
         shard.deploy(Second.TYPE);
         var forgetful = Extended.BARE
@@ -262,7 +263,15 @@ class SchemaRevisionTest {
     }
 
     @Test
+    void theInputOfARevisedResultMustStateItsRevision() {
+        record Copy(long amount) {}
+        assertThatThrownBy(() -> Second.BARE.migrate(Copy.class, old -> new Second.Account(old.amount() * 10)))
+                .hasMessageContaining("it is not determined which values Copy describes");
+    }
+
+    @Test
     void aReviewDoesNotHideAForgottenRevision() {
+        @SchemaRevision(1)
         record Copy(long amount) {}
         shard.deploy(Small.BARE);
         var reviewed = Second.BARE
@@ -275,7 +284,9 @@ class SchemaRevisionTest {
 
     @Test
     void inputsWithTheSameFieldsAreRefusedWhateverTheirNames() {
+        @SchemaRevision(1)
         record Fee(long amount) {}
+        @SchemaRevision(1)
         record Account(long amount) {}
         storeFirstRevision();
         for (Class<?> input : List.of(Fee.class, Account.class)) {
@@ -344,6 +355,7 @@ class SchemaRevisionTest {
 
     @Test
     void aCommandIsConvertedByItsOwnRevision() {
+        @SchemaRevision(1)
         record PutV1(Wide.Account value) {}
         var revised = RevisedCommand.BARE.migrate(
                 PutV1.class,

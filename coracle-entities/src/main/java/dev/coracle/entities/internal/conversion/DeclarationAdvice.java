@@ -20,7 +20,8 @@ final class DeclarationAdvice {
     }
 
     static String nextRevision(SchemaTypeNode type) {
-        return "Annotate " + type.name + " with @SchemaRevision(" + (type.revision + 1) + ")";
+        return "Annotate " + type.name + " with @SchemaRevision(" + (type.revision + 1)
+                + "), and the function's input with @SchemaRevision(" + type.revision + ")";
     }
 
     static String otherRevision(SchemaTypeNode from, SchemaTypeNode to) {
@@ -34,8 +35,8 @@ final class DeclarationAdvice {
     static String forgottenRevision(SchemaTypeNode input, SchemaTypeNode to) {
         return "The function from " + input.name
                 + " would not convert the stored values that have its fields, because they"
-                + " already have revision " + to.revision + ". " + nextRevision(to) + ", and " + input.name
-                + " with @SchemaRevision(" + to.revision + "). If that function is only for revision " + input.revision
+                + " already have revision " + to.revision + ". " + nextRevision(to)
+                + ". If that function is only for revision " + input.revision
                 + ", leave " + input.name + " as it is, and add a function from a copy that has revision "
                 + to.revision;
     }
@@ -63,8 +64,11 @@ final class DeclarationAdvice {
 
     /** Recommends a function whose input has exactly the written fields. */
     static String directFunction(SchemaTypeNode from, SchemaTypeNode to) {
-        return (from.hasSameStructure(to) && to.canBeRevised() ? nextRevision(to) + ", keep" : "Keep") + " the class "
-                + from.describe() + " as Old" + from.name + ", and add .migrate(Old" + from.name + ".class, " + to.name
+        boolean needsRevision = from.hasSameStructure(to) && to.canBeRevised();
+        boolean needsAnnotation = to.isRevised() && from.canBeRevised() && !from.isRevised();
+        return (needsRevision ? nextRevision(to) + ". " : "") + "Keep the class "
+                + (needsAnnotation ? "@SchemaRevision(1) " : "") + from.describe() + " as Old" + from.name
+                + ", and add .migrate(Old" + from.name + ".class, " + to.name
                 + ".class, old -> ...)";
     }
 

@@ -1,6 +1,7 @@
 package dev.coracle.entities.internal.conversion;
 
 import dev.coracle.Codec;
+import dev.coracle.entities.SchemaRevision;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
 import java.util.List;
@@ -105,6 +106,14 @@ public record DeclaredSchemaChanges(
         if (!migration.table.isEmpty() && !(source.isScalar() && target.isScalar())) {
             throw new IllegalArgumentException("migrateTable: " + source.name + " and " + target.name
                     + " must be JDK types; use migrate for your own classes");
+        }
+        if (target.isRevised()
+                && source.canBeRevised()
+                && !migration.source.isAnnotationPresent(SchemaRevision.class)) {
+            // A later copy that has lost its annotation would pass for the first revision, and convert nothing.
+            throw new IllegalArgumentException("migrate: it is not determined which values " + source.name
+                    + " describes. Annotate it with the @SchemaRevision that " + target.name
+                    + " had before this function, which is 1 if it had none. " + target.name + " needs a higher one");
         }
         if (source.isRevised() && target.canBeRevised() && target.revision <= source.revision) {
             throw new IllegalArgumentException(

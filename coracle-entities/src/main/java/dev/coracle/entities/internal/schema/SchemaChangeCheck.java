@@ -43,15 +43,7 @@ record SchemaChangeCheck(RecordedSchemas recorded, List<RoleHistory> topics, boo
                     : Stream.concat(
                             role.redeclaredInputsOf(entry).stream(), role.misorderedFunctionsOf(entry).stream());
         });
-        // Refusing such events instead would stop their topic after a rollback to a version with a deleted function.
-        Stream<String> unrevisedEvents = topics.stream()
-                .flatMap(topic ->
-                        topic
-                                .conversionOf(Objects.requireNonNull(topic.previous))
-                                .ambiguities
-                                .possiblyRestored
-                                .stream());
-        return Stream.of(cycles, newCycles, unreadable, misreadFiles, unrevisedEvents, confusableMerges().stream())
+        return Stream.of(cycles, newCycles, unreadable, misreadFiles, confusableMerges().stream())
                 .flatMap(problems -> problems)
                 .distinct()
                 .toList();
@@ -252,7 +244,7 @@ record SchemaChangeCheck(RecordedSchemas recorded, List<RoleHistory> topics, boo
 
     static String deleted(String declaration) {
         return "The " + declaration + " was deleted, but stored values may still need it."
-                + " Restore it, and run `coracle entities migrate` before you delete it";
+                + " Restore it, or run `coracle entities migrate` with the previous version first";
     }
 
     private String removedTable(String stored) {
