@@ -21,6 +21,7 @@ import dev.coracle.entities.schemas.AccountVersions.Held;
 import dev.coracle.entities.schemas.AccountVersions.Limited;
 import dev.coracle.entities.schemas.AccountVersions.Named;
 import dev.coracle.entities.schemas.AccountVersions.Reordered;
+import dev.coracle.entities.schemas.AccountVersions.Small;
 import dev.coracle.entities.schemas.AccountVersions.Wide;
 import dev.coracle.entities.schemas.FunctionInputsTest.Fee;
 import dev.coracle.entities.schemas.FunctionInputsTest.Money;
@@ -259,6 +260,17 @@ class EventConversionTest {
         shard.deploy(bare.tables(Table.of("later", Long.class, Long.class))
                 .migrate(Wide.Account.class, Second.Account.class, old -> new Second.Account(old.amount() * 100)));
         assertThat(published(topic(Second.Account.class))).containsExactly(new Second.Account(500));
+    }
+
+    @Test
+    void anEventWaitsIfASecondFunctionRepeatsTheFirstOnesRevision() {
+        var first = Second.BARE.migrate(Small.Account.class, old -> new Second.Account(old.amount() * 100L));
+        deploy(first, 10).call(new Second.Put(new Second.Account(600))).join();
+        shard.directory.topics = List.of(topic(Second.Account.class));
+        shard.directory.isAccepted = true;
+        shard.deploy(first.migrate(Wide.Account.class, old -> new Second.Account(old.amount() * 10))
+                .reviewedMigrations(Second.Account.class, 2));
+        assertThatThrownBy(() -> published(topic(Second.Account.class))).hasMessageContaining("@SchemaRevision(3)");
     }
 
     sealed interface EmitOld {

@@ -41,7 +41,7 @@ public final class MigrationAmbiguities {
 
     void noteUnchangedRevision(SchemaTypeNode from, SchemaTypeNode to, ValueMigration function) {
         boolean mayBeRestored =
-                !from.hasFunctionUnknownTo(to) && ValueMigration.layoutOf(from).equals(ValueMigration.layoutOf(to));
+                !from.hasFunctions() && ValueMigration.layoutOf(from).equals(ValueMigration.layoutOf(to));
         (mayBeRestored ? possiblyRestored : forgottenRevisions)
                 .add(DeclarationAdvice.forgottenRevision(function.input(), to));
     }
