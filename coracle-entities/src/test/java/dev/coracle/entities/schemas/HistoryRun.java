@@ -59,6 +59,9 @@ final class HistoryRun {
     /** The oldest release that the declarations in the stored schemas cover. */
     private int oldestDeclared;
 
+    /** The release that has run the last migration. */
+    private int migrated;
+
     HistoryRun(long seed, Path schemaFile) {
         this.schemaFile = schemaFile;
         random = new Random(new SplittableRandom(seed).nextLong());
@@ -359,6 +362,7 @@ final class HistoryRun {
         shard.advance(Duration.ofDays(2));
         results.clear();
         oldestDeclared = current.oldest;
+        migrated = current.number;
         require(shard.admin().migrate(progress -> {}).join().declarationsCanBeDeleted(), "the migration has failed");
         states.replaceAll((key, value) -> new Value(current.number, expected(value, current.number, false)));
     }
@@ -390,7 +394,13 @@ final class HistoryRun {
             return;
         }
         HistoryRelease older = pick(allowed, random);
-        require(tryDeploy(shard, older).isEmpty(), "a rollback is refused");
+        boolean hasRetiredRevision = Stream.of(Part.values())
+                .anyMatch(part -> model.revision(part, older.number) < model.revision(part, migrated));
+        String refusal = tryDeploy(shard, older);
+        require(refusal.isEmpty() != hasRetiredRevision, "a rollback is wrongly accepted or refused: " + refusal);
+        if (hasRetiredRevision) {
+            return;
+        }
         write(older);
         readAll(older);
         if (random.nextBoolean()) {

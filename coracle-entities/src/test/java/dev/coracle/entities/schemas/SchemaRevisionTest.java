@@ -11,6 +11,7 @@ import dev.coracle.entities.internal.conversion.DeclaredSchemaChanges;
 import dev.coracle.entities.internal.conversion.DeclaredSchemaChanges.Migration;
 import dev.coracle.entities.internal.conversion.SchemaTypeNode;
 import dev.coracle.entities.internal.conversion.ValueSchema;
+import dev.coracle.entities.internal.shard.ShardAccess;
 import dev.coracle.entities.schemas.AccountVersions.Cents;
 import dev.coracle.entities.schemas.AccountVersions.Euros;
 import dev.coracle.entities.schemas.AccountVersions.Fetch;
@@ -132,6 +133,55 @@ class SchemaRevisionTest {
                         shard.caller(Wide.BARE).of("a").query(new Wide.Get()).join())
                 .hasMessageContaining("to revision 2");
         assertThat(shard.tryDeploy(Wide.BARE)).contains("restore its @SchemaRevision");
+    }
+
+    @Test
+    void aReleaseWithoutItsAnnotationIsRefusedAfterAMigration() {
+        storeFirstRevision();
+        shard.deploy(Second.TYPE);
+        shard.admin().migrate(progress -> {}).join();
+        assertThat(shard.tryDeploy(Wide.BARE)).contains("restore its @SchemaRevision", "accept it");
+        assertThat(shard.directory.unreadyReason).contains("restore its @SchemaRevision");
+        assertThat(shard.deploy(Second.BARE).of("a").find().join()).contains(new Second.Account(500));
+        assertThat(shard.directory.unreadyReason).isEmpty();
+    }
+
+    @Test
+    void anOperatorCanReturnToARetiredRevision() {
+        storeFirstRevision();
+        shard.deploy(Second.TYPE);
+        shard.admin().migrate(progress -> {}).join();
+        shard.directory.isAccepted = true;
+        shard.deploy(Wide.BARE).of("b").call(new Wide.Put(new Wide.Account(7))).join();
+        shard.directory.isAccepted = false;
+        shard.deploy(Wide.BARE);
+        var accounts = shard.deploy(Second.TYPE);
+        assertThat(accounts.of("a").find().join()).contains(new Second.Account(500));
+        assertThat(accounts.of("b").find().join()).contains(new Second.Account(700));
+    }
+
+    @Test
+    void aRetiredVersionThatWasDeployedAgainLeadsDuringTheNextRollout() {
+        storeFirstRevision();
+        shard.deploy(Limited.BARE);
+        shard.admin().migrate(progress -> {}).join();
+        shard.deploy(Wide.BARE);
+        shard.deploy(LIMIT_REMOVED_WITH_REVISION);
+        assertThat(shard.tryDeploy(Wide.BARE)).isEmpty();
+    }
+
+    @Test
+    void aRunningHostStaysReadyIfAMigrationRetiresItsRevision() {
+        storeFirstRevision();
+        shard.deploy(Wide.BARE);
+        var older = shard.machine.state().schemas;
+        var olderDirectory = shard.directory;
+        shard.directory = new RedeployableShard.Directory();
+        shard.deploy(Second.TYPE);
+        shard.admin().migrate(progress -> {}).join();
+        older.load(ShardAccess.rowsOf(shard.machine));
+        assertThat(older.guard.leadershipProblem(older.recorded(), shard.level)).contains("to revision 2");
+        assertThat(olderDirectory.unreadyReason).isEmpty();
     }
 
     @Test

@@ -60,6 +60,9 @@ public final class SchemaToSchemaValueConverter {
     /** One message per schema change that the application has not declared. Each says what to declare. */
     public final Set<String> problems = new LinkedHashSet<>();
 
+    /** One message per written type whose revision is higher than the reader's. Each such type is a problem too. */
+    public final Set<String> laterRevisions = new LinkedHashSet<>();
+
     /** The fields that are assumed to be renamed, judging by their position and type, by {@code Type.field}. */
     public final Map<String, ReplacedField> assumedRenames = new LinkedHashMap<>();
 
@@ -375,6 +378,9 @@ public final class SchemaToSchemaValueConverter {
         }
         if (!from.kind.equals(to.kind)) {
             return incompatible(change, DeclarationAdvice.migrate(from, to, owner));
+        }
+        if (from.revision > to.revision) {
+            laterRevisions.add(DeclarationAdvice.otherRevision(from, to));
         }
         if (from.revision != to.revision) {
             return incompatible(

@@ -54,6 +54,18 @@ record SchemaChangeCheck(RecordedSchemas recorded, List<RoleHistory> topics, boo
         return topics.isEmpty() || recorded.history.current() != recorded.own.id ? List.of() : confusableMerges();
     }
 
+    /**
+     * Describes the types that would return to a revision which a migration has retired. A release that has lost its
+     * annotations looks like such a rollback, but its values would have the later revision's meaning.
+     */
+    List<String> retiredRevisions() {
+        return recorded.history.retiredVersions().contains(recorded.own.id)
+                ? roles().filter(role -> !role.isOwnSchemaLive())
+                        .flatMap(role -> role.loweredRevisions().stream())
+                        .toList()
+                : List.of();
+    }
+
     private Stream<RoleHistory> roles() {
         return recorded.history.entries().stream()
                 .map(entry -> recorded.historyOf(entry.role()))
