@@ -15,7 +15,6 @@ import dev.coracle.entities.Table;
 import dev.coracle.entities.TestEntities;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.SchemaTaggedValue;
-import dev.coracle.entities.internal.shard.ShardAccess;
 import dev.coracle.entities.schemas.AccountVersions.Cents;
 import dev.coracle.entities.schemas.AccountVersions.Euros;
 import dev.coracle.entities.schemas.AccountVersions.Held;
@@ -27,7 +26,6 @@ import dev.coracle.entities.schemas.AccountVersions.Wide;
 import dev.coracle.entities.schemas.FunctionInputsTest.Fee;
 import dev.coracle.entities.schemas.FunctionInputsTest.Money;
 import dev.coracle.entities.schemas.SchemaRevisionTest.Second;
-import dev.coracle.entities.schemas.SchemaRevisionTest.Third;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -275,34 +273,6 @@ class EventConversionTest {
         assertThatThrownBy(() -> published(topic(Second.Account.class))).hasMessageContaining("@SchemaRevision(3)");
     }
 
-    /** Deploys a type whose stored values do not contain the event's record. */
-    private String tryDeployWithEvent(EntityType<?> type, Class<?> event) {
-        shard.level = 10;
-        shard.directory.topics = List.of(Topic.of("paid", Codec.records(event)));
-        return shard.tryDeploy(type);
-    }
-
-    @Test
-    void anEventsRevisionCanBeRolledBackUntilAMigration() {
-        var revised = Named.BARE.migrate(Wide.Account.class, Second.Account.class, old -> new Second.Account(0));
-        assertThat(tryDeployWithEvent(Named.BARE, Wide.Account.class)).isEmpty();
-        shard.admin().migrate(progress -> {}).join();
-        assertThat(tryDeployWithEvent(revised, Second.Account.class)).isEmpty();
-        assertThat(tryDeployWithEvent(Held.TYPE, Wide.Account.class)).contains("restore its @SchemaRevision");
-        assertThat(tryDeployWithEvent(Named.BARE, Wide.Account.class)).isEmpty();
-
-        assertThat(tryDeployWithEvent(revised, Second.Account.class)).isEmpty();
-        shard.admin().migrate(progress -> {}).join();
-        assertThat(tryDeployWithEvent(Named.BARE, Wide.Account.class)).contains("restore its @SchemaRevision");
-        assertThat(shard.directory.unreadyReason).contains("restore its @SchemaRevision");
-        assertThat(tryDeployWithEvent(Named.BARE, Second.Account.class)).isEmpty();
-
-        // Without its function, the second release has the first one's retired ID, but must lead beside the third.
-        var third = Named.BARE.migrate(Second.Account.class, Third.Account.class, old -> new Third.Account(0, 0));
-        assertThat(tryDeployWithEvent(third, Third.Account.class)).isEmpty();
-        assertThat(tryDeployWithEvent(Named.BARE, Second.Account.class)).isEmpty();
-    }
-
     sealed interface EmitOld {
         record Emit() implements EmitOld, Command<Long, Void> {
             @Override
@@ -341,8 +311,6 @@ class EventConversionTest {
                 .filter(row -> row.key()[0] == RowKeys.SCHEMAS)
                 .forEach(row -> lines.add(hex.formatHex(row.key()) + " " + hex.formatHex(row.value())));
         shard.events.forEach(event -> lines.add(event.topic() + " " + hex.formatHex(event.event())));
-        shard.admin().migrate(progress -> {}).join();
-        lines.add("migrated " + hex.formatHex(ShardAccess.rowsOf(shard.machine).get(RowKeys.eventSchemas())));
         assertThat(lines).isEqualTo(Files.readAllLines(Path.of("src/test/resources/schemas-10.txt")));
     }
 }

@@ -394,11 +394,11 @@ final class HistoryRun {
             return;
         }
         HistoryRelease older = pick(allowed, random);
-        boolean hasRetiredRevision = Stream.of(Part.values())
-                .anyMatch(part -> model.revision(part, older.number) < model.revision(part, migrated));
         String refusal = tryDeploy(shard, older);
-        require(refusal.isEmpty() != hasRetiredRevision, "a rollback is wrongly accepted or refused: " + refusal);
-        if (hasRetiredRevision) {
+        if (!refusal.isEmpty()) {
+            boolean hasRetiredRevision = Stream.of(Part.values())
+                    .anyMatch(part -> model.revision(part, older.number) < model.revision(part, migrated));
+            require(hasRetiredRevision && refusal.startsWith("does not start"), "a rollback is refused: " + refusal);
             return;
         }
         write(older);

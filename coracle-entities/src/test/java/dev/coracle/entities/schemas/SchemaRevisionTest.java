@@ -11,7 +11,6 @@ import dev.coracle.entities.internal.conversion.DeclaredSchemaChanges;
 import dev.coracle.entities.internal.conversion.DeclaredSchemaChanges.Migration;
 import dev.coracle.entities.internal.conversion.SchemaTypeNode;
 import dev.coracle.entities.internal.conversion.ValueSchema;
-import dev.coracle.entities.internal.shard.ShardAccess;
 import dev.coracle.entities.schemas.AccountVersions.Cents;
 import dev.coracle.entities.schemas.AccountVersions.Euros;
 import dev.coracle.entities.schemas.AccountVersions.Fetch;
@@ -136,14 +135,14 @@ class SchemaRevisionTest {
     }
 
     @Test
-    void aReleaseWithoutItsAnnotationIsRefusedAfterAMigration() {
+    void aReleaseWithoutItsAnnotationDoesNotStartAfterAMigration() {
         storeFirstRevision();
         shard.deploy(Second.TYPE);
         shard.admin().migrate(progress -> {}).join();
-        assertThat(shard.tryDeploy(Wide.BARE)).contains("restore its @SchemaRevision", "accept it");
-        assertThat(shard.directory.unreadyReason).contains("restore its @SchemaRevision");
+        assertThat(shard.tryDeploy(Wide.BARE)).contains("does not start", "restore its @SchemaRevision", "accept it");
         assertThat(shard.deploy(Second.BARE).of("a").find().join()).contains(new Second.Account(500));
-        assertThat(shard.directory.unreadyReason).isEmpty();
+        assertThat(shard.tryDeploy(Wide.BARE)).contains("does not start");
+        assertThat(shard.tryDeploy(Second.TYPE)).isEmpty();
     }
 
     @Test
@@ -161,27 +160,25 @@ class SchemaRevisionTest {
     }
 
     @Test
-    void aRetiredVersionThatWasDeployedAgainLeadsDuringTheNextRollout() {
+    void aRetiredVersionStartsWhileValuesHaveItsRevision() {
         storeFirstRevision();
         shard.deploy(Limited.BARE);
         shard.admin().migrate(progress -> {}).join();
-        shard.deploy(Wide.BARE);
         shard.deploy(LIMIT_REMOVED_WITH_REVISION);
-        assertThat(shard.tryDeploy(Wide.BARE)).isEmpty();
+        assertThat(shard.deploy(Wide.BARE).of("a").find().join()).contains(new Wide.Account(5));
     }
 
     @Test
-    void aRunningHostStaysReadyIfAMigrationRetiresItsRevision() {
+    void aHostThatARolloutHasNotReachedLeadsAfterAMigration() {
         storeFirstRevision();
-        shard.deploy(Wide.BARE);
-        var older = shard.machine.state().schemas;
-        var olderDirectory = shard.directory;
+        var older = shard.directory;
         shard.directory = new RedeployableShard.Directory();
         shard.deploy(Second.TYPE);
         shard.admin().migrate(progress -> {}).join();
-        older.load(ShardAccess.rowsOf(shard.machine));
-        assertThat(older.guard.leadershipProblem(older.recorded(), shard.level)).contains("to revision 2");
-        assertThat(olderDirectory.unreadyReason).isEmpty();
+        shard.directory = older;
+        shard.deploy(Wide.BARE).of("b").call(new Wide.Put(new Wide.Account(7))).join();
+        assertThat(older.unreadyReason).isEmpty();
+        assertThat(shard.deploy(Second.TYPE).of("b").find().join()).contains(new Second.Account(700));
     }
 
     @Test

@@ -3,8 +3,6 @@ package dev.coracle.entities.internal.format;
 import dev.coracle.Codec;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
 
 /**
  * The stored schemas of a shard's events.
@@ -13,27 +11,15 @@ import java.util.TreeSet;
  * @param untagged maps a topic's name to the ID of the schema of its events without a tag, if that schema is known
  * @param isTagged whether leaders tag events. Until then, each topic has only its untagged schema
  * @param unrecordedVersion the ID of the last version that led the shard before events had tags, or 0
- * @param retired the IDs of the schemas that later ones had replaced when the last migration finished
  */
 public record EventSchemaHistory(
         Map<String, List<SchemaHistory.Entry>> topics,
         Map<String, Long> untagged,
         boolean isTagged,
-        long unrecordedVersion,
-        List<Long> retired) {
+        long unrecordedVersion) {
     /** The level from which events may have tags. */
     public static final int LEVEL = 10;
 
     public static final Codec<EventSchemaHistory> CODEC = Codec.records(EventSchemaHistory.class);
-    public static final EventSchemaHistory NONE = new EventSchemaHistory(Map.of(), Map.of(), false, 0, List.of());
-
-    /** Returns a copy in which each topic's former schemas are retired. Events may still have them. */
-    public EventSchemaHistory afterMigration() {
-        Set<Long> former = new TreeSet<>();
-        topics.values().forEach(entries -> entries.forEach(entry -> former.add(entry.schemaId())));
-        topics.values()
-                .forEach(
-                        entries -> former.remove(entries.get(entries.size() - 1).schemaId()));
-        return new EventSchemaHistory(topics, untagged, isTagged, unrecordedVersion, List.copyOf(former));
-    }
+    public static final EventSchemaHistory NONE = new EventSchemaHistory(Map.of(), Map.of(), false, 0);
 }

@@ -36,6 +36,10 @@ public record SchemaHistory(
     /** Precedes a topic's name, and occurs only in the file of {@code checkSchema}. */
     public static final String EVENT = "event of ";
 
+    public SchemaHistory withRetiredVersions(List<Long> ids) {
+        return new SchemaHistory(current, isTagged, entries, versions, ids, tables);
+    }
+
     /**
      * A schema for one kind of value (role), such as the state.
      *

@@ -4,7 +4,6 @@ import dev.coracle.effects.DecidingStateMachine.Turn;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.EntityStringValidator;
-import dev.coracle.entities.internal.format.EventSchemaHistory;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.MigrationProgress;
 import dev.coracle.entities.internal.format.RowKeys;
@@ -303,10 +302,6 @@ final class SchemaMigrationStep {
                 .toList();
         List<Long> others =
                 before.versions().stream().filter(id -> id != schemas.own.id).toList();
-        EventSchemaHistory events = batch.rows.get(RowKeys.eventSchemas(), EventSchemaHistory.CODEC);
-        if (events != null) {
-            batch.rows.put(RowKeys.eventSchemas(), EventSchemaHistory.CODEC.encode(events.afterMigration()));
-        }
         batch.rows.put(
                 RowKeys.schemaHistory(),
                 SchemaHistory.CODEC.encode(new SchemaHistory(

@@ -28,6 +28,7 @@ record DataDirectorySchemaHistory(SchemaVersion own, SchemaStore store) {
      *
      * @param versions the IDs of the entity type's versions that have run on this host or led one of its shards, oldest
      *     first
+     * @param last the last version's schemas. Lists the retired versions only while no value needs a declaration
      */
     private record Content(List<Long> versions, SchemaHistory last, List<byte[]> schemas) {}
 
@@ -89,7 +90,12 @@ record DataDirectorySchemaHistory(SchemaVersion own, SchemaStore store) {
             List<byte[]> schemas = last.history.entries().stream()
                     .map(entry -> last.schemaOf(entry).bytes)
                     .toList();
-            byte[] bytes = CODEC.encode(new Content(versionsWith(shard.versions()), last.history, schemas));
+            boolean isMigrated = shard.current() == own.id
+                    && shard.entries().stream()
+                            .allMatch(entry ->
+                                    !entry.isLive() || entry.declarations().isEmpty());
+            SchemaHistory history = last.history.withRetiredVersions(isMigrated ? shard.retiredVersions() : List.of());
+            byte[] bytes = CODEC.encode(new Content(versionsWith(shard.versions()), history, schemas));
             if (!Arrays.equals(bytes, store.read())) {
                 store.write(bytes);
             }

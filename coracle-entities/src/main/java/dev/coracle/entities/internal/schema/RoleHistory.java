@@ -341,15 +341,6 @@ final class RoleHistory {
         }
     }
 
-    /** Describes the types for which the running version has a lower revision than the previous one. */
-    Set<String> loweredRevisions() {
-        return previous == null ? Set.of() : conversionOf(previous).laterRevisions;
-    }
-
-    boolean isOwnSchemaLive() {
-        return entries.stream().anyMatch(entry -> entry.isLive() && entry.schemaId() == ownId);
-    }
-
     boolean hasAddedFunction() {
         return ownGeneration > 0;
     }

@@ -54,16 +54,15 @@ record SchemaChangeCheck(RecordedSchemas recorded, List<RoleHistory> topics, boo
         return topics.isEmpty() || recorded.history.current() != recorded.own.id ? List.of() : confusableMerges();
     }
 
-    /**
-     * Describes the types that would return to a revision which a migration has retired. A release that has lost its
-     * annotations looks like such a rollback, but its values would have the later revision's meaning.
-     */
+    /** Describes the types for which a retired version has a lower revision than the recorded schemas. */
     List<String> retiredRevisions() {
-        return recorded.history.retiredVersions().contains(recorded.own.id)
-                ? roles().filter(role -> !role.isOwnSchemaLive())
-                        .flatMap(role -> role.loweredRevisions().stream())
-                        .toList()
-                : List.of();
+        return recorded.history.entries().stream()
+                .filter(entry -> recorded.history.retiredVersions().contains(recorded.own.id))
+                .map(recorded::conversionOf)
+                .filter(Objects::nonNull)
+                .flatMap(conversion -> conversion.laterRevisions.stream())
+                .distinct()
+                .toList();
     }
 
     private Stream<RoleHistory> roles() {

@@ -31,9 +31,6 @@ public final class SchemaDeploymentValidator {
     private int checkedLevel;
     private String problem = "";
 
-    /** Whether this replica has caught up and passed the check since it started. */
-    private boolean hasPassed;
-
     SchemaDeploymentValidator(SchemaVersion own, ShardEventSchemas events) {
         this.events = events;
         this.own = own;
@@ -58,7 +55,14 @@ public final class SchemaDeploymentValidator {
             directory.warnUnreadable("schemas", e);
             return "";
         }
-        return describe(new SchemaChangeCheck(last), level, directory.hasRunOwnVersion(), List.of());
+        // A release that has lost its SchemaRevision annotations may have the ID of a retired version. Only the start
+        // is
+        // refused, so that hosts which a migration has overtaken in a rollout keep leading.
+        SchemaChangeCheck check = new SchemaChangeCheck(last);
+        return describe(
+                check,
+                level,
+                directory.hasRunOwnVersion() && check.retiredRevisions().isEmpty());
     }
 
     /**
@@ -72,21 +76,17 @@ public final class SchemaDeploymentValidator {
         checked = shard;
         checkedLevel = level;
         List<Long> versions = shard.history.versions();
-        boolean isRollback = versions.contains(own.id) || (directory != null && directory.isRollbackFrom(versions));
-        SchemaChangeCheck check = new SchemaChangeCheck(shard, events.changedTopics(), true);
-        List<String> downgrades = new ArrayList<>(check.retiredRevisions());
-        downgrades.addAll(events.loweredRevisions(isRollback));
-        problem = describe(check, level, isRollback, downgrades);
-        hasPassed |= problem.isEmpty() && level != UNKNOWN_LEVEL;
-        // A release that changes only its events keeps the version ID, but its rollout must stop too. A running host
-        // stays ready if a migration retires its version before the rollout has reached it.
-        boolean stopsRollout = shard.history.current() == own.id || (!downgrades.isEmpty() && !hasPassed);
+        problem = describe(
+                new SchemaChangeCheck(shard, events.changedTopics(), true),
+                level,
+                versions.contains(own.id) || (directory != null && directory.isRollbackFrom(versions)));
         if (!problem.isEmpty() && own.isNew(problem)) {
             LOG.error("this host does not lead a shard, because {}", problem);
         }
         if (directory != null && problem.isEmpty()) {
             directory.record(shard.history);
-        } else if (directory != null && (stopsRollout || !directory.hasRunOwnVersion())) {
+        } else if (directory != null && (!directory.hasRunOwnVersion() || shard.history.current() == own.id)) {
+            // A release that changes only its events keeps the version ID, but its rollout must stop too.
             directory.store().setUnreadyReason(problem);
         }
         return problem;
@@ -116,15 +116,9 @@ public final class SchemaDeploymentValidator {
         return directory != null && directory.store().isAccepted();
     }
 
-    private String describe(SchemaChangeCheck check, int level, boolean isRollback, List<String> downgrades) {
+    private String describe(SchemaChangeCheck check, int level, boolean isRollback) {
         RecordedSchemas recorded = check.recorded();
-        List<String> undeclared =
-                new ArrayList<>(isRollback ? check.undeclaredEventChanges() : check.undeclaredChanges());
-        for (String downgrade : downgrades) {
-            if (undeclared.stream().noneMatch(text -> text.contains(downgrade))) {
-                undeclared.add(downgrade);
-            }
-        }
+        List<String> undeclared = isRollback ? check.undeclaredEventChanges() : check.undeclaredChanges();
         List<String> needTags = usesTags(recorded, level) ? List.of() : check.changesThatNeedTags();
         List<String> sentences = new ArrayList<>(undeclared);
         if (!needTags.isEmpty()) {

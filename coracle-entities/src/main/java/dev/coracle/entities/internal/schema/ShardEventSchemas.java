@@ -170,10 +170,8 @@ public final class ShardEventSchemas {
                 new HashMap<>(before.topics()),
                 new HashMap<>(before.untagged()),
                 usesTags,
-                before.isTagged() ? before.unrecordedVersion() : stored.values.history.current(),
-                new ArrayList<>(before.retired()));
+                before.isTagged() ? before.unrecordedVersion() : stored.values.history.current());
         topics.forEach((topic, codec) -> {
-            next.retired().remove(Long.valueOf(codec.schema.id));
             if (usesTags) {
                 rows.add(new Batch.Write(RowKeys.schema(stored.ownId(topic, codec)), codec.schema.bytes));
                 next.topics().put(topic, stored.of(topic, codec).withOwnVersion());
@@ -208,15 +206,6 @@ public final class ShardEventSchemas {
         return topics.entrySet().stream()
                 .map(topic -> known.of(topic.getKey(), topic.getValue()).history)
                 .filter(history -> history.previous != null && history.find(history.ownId) == null)
-                .toList();
-    }
-
-    /** Describes the events whose revision the running version lowers. A rollback may do so until a migration. */
-    List<String> loweredRevisions(boolean isRollback) {
-        Stored known = stored;
-        return topics.entrySet().stream()
-                .filter(topic -> !isRollback || known.history.retired().contains(topic.getValue().schema.id))
-                .flatMap(topic -> known.of(topic.getKey(), topic.getValue()).history.loweredRevisions().stream())
                 .toList();
     }
 
