@@ -32,6 +32,7 @@ public final class RaftMessageSender {
     private final FastFailover failover;
     private final ElectionPolicy electionPolicy;
     private final DelayedCommitUpdates commitUpdates = new DelayedCommitUpdates();
+    private final RepeatedAppendFilter repeatedAppends;
     /** Whether a message was queued in the transport since the last flush. */
     private boolean needsFlush;
 
@@ -56,6 +57,7 @@ public final class RaftMessageSender {
         this.peers = peers;
         this.failover = failover;
         this.electionPolicy = electionPolicy;
+        this.repeatedAppends = new RepeatedAppendFilter(settings.tickNanos * settings.heartbeatTicks);
     }
 
     /** Sends a message to a peer, or passes it to the Raft core if it is addressed to this node. */
@@ -72,7 +74,7 @@ public final class RaftMessageSender {
      * {@link DelayedCommitUpdates}, since a later append may make it unnecessary.
      */
     public void send(Message message, long nowNanos) {
-        if (commitUpdates.maybeDelay(message, nowNanos)) {
+        if (commitUpdates.maybeDelay(message, nowNanos) || !repeatedAppends.allows(message, nowNanos)) {
             return;
         }
         Message.Append delayed = commitUpdates.take(message.to());
