@@ -11,6 +11,7 @@ import dev.coracle.entities.Command;
 import dev.coracle.entities.Entity;
 import dev.coracle.entities.EntityRef;
 import dev.coracle.entities.EntityType;
+import dev.coracle.entities.SchemaRevision;
 import dev.coracle.entities.Table;
 import dev.coracle.entities.TestEntities;
 import dev.coracle.entities.internal.format.RowKeys;
@@ -271,6 +272,40 @@ class EventConversionTest {
         shard.deploy(first.migrate(Wide.Account.class, old -> new Second.Account(old.amount() * 10))
                 .reviewedMigrations(Second.Account.class, 2));
         assertThatThrownBy(() -> published(topic(Second.Account.class))).hasMessageContaining("@SchemaRevision(3)");
+    }
+
+    /** Deploys a type whose stored values do not contain the event's record. */
+    private String tryDeployWithEvent(EntityType<?> type, Class<?> event) {
+        shard.level = 10;
+        shard.directory.topics = List.of(Topic.of("paid", Codec.records(event)));
+        return shard.tryDeploy(type);
+    }
+
+    @Test
+    void aReleaseThatRepeatsAnEventsRevisionDoesNotLead() {
+        var first = Named.BARE.migrate(Small.Account.class, Second.Account.class, old -> new Second.Account(100));
+        assertThat(tryDeployWithEvent(first, Second.Account.class)).isEmpty();
+        var repeated = first.migrate(Wide.Account.class, Second.Account.class, old -> new Second.Account(10))
+                .reviewedMigrations(Second.Account.class, 2);
+        assertThat(tryDeployWithEvent(repeated, Second.Account.class)).contains("does not lead", "@SchemaRevision(3)");
+    }
+
+    @Test
+    void anEventIsPublishedAfterARollbackRestoresADirectFunction() {
+        @SchemaRevision(2)
+        record Text(String amount) {}
+        @SchemaRevision(3)
+        record Paid(long amount) {}
+        var latest = Named.BARE.migrate(Text.class, Paid.class, old -> new Paid(Long.parseLong(old.amount)));
+        var both = latest.migrate(Wide.Account.class, Paid.class, old -> new Paid(old.amount() * 1000))
+                .reviewedMigrations(Paid.class, 3);
+        Topic<Paid> paid = Topic.of("paid", Codec.records(Paid.class));
+        assertThat(tryDeployWithEvent(both, Paid.class)).isEmpty();
+        assertThat(tryDeployWithEvent(latest, Paid.class)).isEmpty();
+        byte[] event =
+                shard.machine.state().schemas.events.tag(paid, paid.codec().encode(new Paid(7000)));
+        assertThat(tryDeployWithEvent(both, Paid.class)).isEmpty();
+        assertThat(paid.codec().decode(shard.machine.convertEvent(paid, event))).isEqualTo(new Paid(7000));
     }
 
     sealed interface EmitOld {

@@ -39,9 +39,15 @@ public final class MigrationAmbiguities {
         this.fits = fits;
     }
 
-    void noteUnchangedRevision(SchemaTypeNode from, SchemaTypeNode to, ValueMigration function) {
-        boolean mayBeRestored =
-                !from.hasFunctions() && ValueMigration.layoutOf(from).equals(ValueMigration.layoutOf(to));
+    /**
+     * Notes a function that takes the written fields, although the revision is unchanged.
+     *
+     * @param isRepeated whether another function already leads from the revision of its input to its result
+     */
+    void noteUnchangedRevision(SchemaTypeNode from, SchemaTypeNode to, ValueMigration function, boolean isRepeated) {
+        boolean mayBeRestored = !isRepeated
+                && !from.hasFunctionUnknownTo(to)
+                && ValueMigration.layoutOf(from).equals(ValueMigration.layoutOf(to));
         (mayBeRestored ? possiblyRestored : forgottenRevisions)
                 .add(DeclarationAdvice.forgottenRevision(function.input(), to));
     }

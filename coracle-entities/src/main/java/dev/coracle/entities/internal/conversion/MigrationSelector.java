@@ -92,6 +92,14 @@ final class MigrationSelector {
         return layout.equals(ValueMigration.layoutOf(function.input())) && (listed == 0 || isNewTwin);
     }
 
+    /** Returns true if another function leads from the same revision to the reader's type. */
+    boolean repeatsRevision(ValueMigration function) {
+        return migrations.stream()
+                .anyMatch(other -> !other.equals(function)
+                        && other.produces(to)
+                        && other.input().revision == function.input().revision);
+    }
+
     /**
      * Returns the chains of functions that start at the revision of {@code from} and end at {@code to}, shortest first.
      *

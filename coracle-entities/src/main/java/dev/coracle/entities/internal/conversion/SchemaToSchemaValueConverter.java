@@ -260,7 +260,8 @@ public final class SchemaToSchemaValueConverter {
         }
         migrations.stream()
                 .filter(selector::lacksNewRevision)
-                .forEach(function -> ambiguities.noteUnchangedRevision(from, to, function));
+                .forEach(function ->
+                        ambiguities.noteUnchangedRevision(from, to, function, selector.repeatsRevision(function)));
         Selection selection = selector.select(
                 function -> fits(from, function.input(), Mode.DECLARED_ONLY) || isRecordedFor(from, function));
         if (!selection.isDetermined() || selector.hasRival(selection)) {

@@ -341,6 +341,11 @@ final class RoleHistory {
         }
     }
 
+    /** Describes the new functions that seem to be meant for the previous schema, but have no new revision. */
+    Set<String> forgottenRevisions() {
+        return previous == null ? Set.of() : conversionOf(previous).ambiguities.forgottenRevisions;
+    }
+
     boolean hasAddedFunction() {
         return ownGeneration > 0;
     }

@@ -43,7 +43,7 @@ record SchemaChangeCheck(RecordedSchemas recorded, List<RoleHistory> topics, boo
                     : Stream.concat(
                             role.redeclaredInputsOf(entry).stream(), role.misorderedFunctionsOf(entry).stream());
         });
-        return Stream.of(cycles, newCycles, unreadable, misreadFiles, confusableMerges().stream())
+        return Stream.of(cycles, newCycles, unreadable, misreadFiles, mergesAndUnrevisedEvents())
                 .flatMap(problems -> problems)
                 .distinct()
                 .toList();
@@ -51,7 +51,9 @@ record SchemaChangeCheck(RecordedSchemas recorded, List<RoleHistory> topics, boo
 
     /** Checks a release that changes only its events, and therefore has the previous release's version ID. */
     List<String> undeclaredEventChanges() {
-        return topics.isEmpty() || recorded.history.current() != recorded.own.id ? List.of() : confusableMerges();
+        return topics.isEmpty() || recorded.history.current() != recorded.own.id
+                ? List.of()
+                : mergesAndUnrevisedEvents().toList();
     }
 
     /** Describes the types for which a retired version has a lower revision than the recorded schemas. */
@@ -72,10 +74,12 @@ record SchemaChangeCheck(RecordedSchemas recorded, List<RoleHistory> topics, boo
                 .distinct();
     }
 
-    private List<String> confusableMerges() {
+    /** Describes the merged classes of all roles, and the events that would keep a revision with a new meaning. */
+    private Stream<String> mergesAndUnrevisedEvents() {
         MergedTypesCheck check = new MergedTypesCheck(mayBeBackup);
         Stream.concat(roles(), topics.stream()).forEach(role -> role.addTo(check));
-        return check.problems();
+        return Stream.concat(
+                check.problems().stream(), topics.stream().flatMap(topic -> topic.forgottenRevisions().stream()));
     }
 
     /**
