@@ -197,8 +197,9 @@ public final class ConsistentBackupWriter {
         }
         int count = pauses.merge(absent, 1, Integer::sum);
         if (count > (absent.equals(first.group(absent.name())) ? MAX_PAUSES : MAX_PAUSES_IF_CHANGED)) {
-            throw new IOException(
-                    "no host that was asked runs the group \"" + absent.name() + "\". " + HostBackupHeader.LEAVE_OUT);
+            throw new IOException("no host that was asked runs the group \"" + absent.name()
+                    + "\". Start its hosts with a release that has its type, or delete the group. "
+                    + HostBackupHeader.LEAVE_OUT);
         }
         SnapshotDownloadStream.await(hosts.pause(PAUSE_NANOS << (count - 1)));
         return false;
