@@ -291,6 +291,21 @@ class EventConversionTest {
     }
 
     @Test
+    void aReleaseThatRepeatsTheFirstRevisionOfAChainDoesNotLead() {
+        @SchemaRevision(2)
+        record Text(String amount) {}
+        @SchemaRevision(3)
+        record Paid(long amount) {}
+        var chain = Named.BARE
+                .migrate(Small.Account.class, Text.class, old -> new Text("" + old.amount()))
+                .migrate(Text.class, Paid.class, old -> new Paid(Long.parseLong(old.amount)));
+        assertThat(tryDeployWithEvent(chain, Paid.class)).isEmpty();
+        var repeated = chain.migrate(Wide.Account.class, Paid.class, old -> new Paid(old.amount() * 10))
+                .reviewedMigrations(Paid.class, 3);
+        assertThat(tryDeployWithEvent(repeated, Paid.class)).contains("does not lead", "@SchemaRevision(4)");
+    }
+
+    @Test
     void anEventIsPublishedAfterARollbackRestoresADirectFunction() {
         @SchemaRevision(2)
         record Text(String amount) {}

@@ -11,6 +11,9 @@ import dev.coracle.entities.internal.conversion.DeclaredSchemaChanges;
 import dev.coracle.entities.internal.conversion.DeclaredSchemaChanges.Migration;
 import dev.coracle.entities.internal.conversion.SchemaTypeNode;
 import dev.coracle.entities.internal.conversion.ValueSchema;
+import dev.coracle.entities.internal.schema.EntitySchema;
+import dev.coracle.entities.internal.schema.ShardSchemas;
+import dev.coracle.entities.internal.shard.ShardAccess;
 import dev.coracle.entities.schemas.AccountVersions.Cents;
 import dev.coracle.entities.schemas.AccountVersions.Euros;
 import dev.coracle.entities.schemas.AccountVersions.Fetch;
@@ -140,6 +143,14 @@ class SchemaRevisionTest {
         shard.deploy(Second.TYPE);
         shard.admin().migrate(progress -> {}).join();
         assertThat(shard.tryDeploy(Wide.BARE)).contains("does not start", "restore its @SchemaRevision", "accept it");
+
+        // The release without the function starts as a follower first.
+        ShardSchemas follower = new ShardSchemas(EntitySchema.of(Second.BARE));
+        follower.guard.setStore(shard.directory);
+        follower.load(ShardAccess.rowsOf(shard.machine));
+        assertThat(follower.guard.leadershipProblem(follower.recorded(), shard.level))
+                .isEmpty();
+        assertThat(shard.tryDeploy(Wide.BARE)).contains("does not start");
         assertThat(shard.deploy(Second.BARE).of("a").find().join()).contains(new Second.Account(500));
         assertThat(shard.tryDeploy(Wide.BARE)).contains("does not start");
         assertThat(shard.tryDeploy(Second.TYPE)).isEmpty();

@@ -42,7 +42,7 @@ public final class MigrationAmbiguities {
     /**
      * Notes a function that takes the written fields, although the revision is unchanged.
      *
-     * @param isRepeated whether another function already leads from the revision of its input to its result
+     * @param isRepeated whether other functions already lead from the revision of its input to its result
      */
     void noteUnchangedRevision(SchemaTypeNode from, SchemaTypeNode to, ValueMigration function, boolean isRepeated) {
         boolean mayBeRestored = !isRepeated

@@ -92,12 +92,10 @@ final class MigrationSelector {
         return layout.equals(ValueMigration.layoutOf(function.input())) && (listed == 0 || isNewTwin);
     }
 
-    /** Returns true if another function leads from the same revision to the reader's type. */
+    /** Returns true if other functions lead from the same revision to the reader's type. */
     boolean repeatsRevision(ValueMigration function) {
-        return migrations.stream()
-                .anyMatch(other -> !other.equals(function)
-                        && other.produces(to)
-                        && other.input().revision == function.input().revision);
+        return pathsBetween(function.input(), to, migrations, (first, rest) -> true).stream()
+                .anyMatch(path -> !path.get(0).equals(function));
     }
 
     /**

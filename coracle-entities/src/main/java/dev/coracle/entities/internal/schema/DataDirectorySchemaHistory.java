@@ -90,17 +90,23 @@ record DataDirectorySchemaHistory(SchemaVersion own, SchemaStore store) {
             List<byte[]> schemas = last.history.entries().stream()
                     .map(entry -> last.schemaOf(entry).bytes)
                     .toList();
-            boolean isMigrated = shard.current() == own.id
-                    && shard.entries().stream()
-                            .allMatch(entry ->
-                                    !entry.isLive() || entry.declarations().isEmpty());
-            SchemaHistory history = last.history.withRetiredVersions(isMigrated ? shard.retiredVersions() : List.of());
+            SchemaHistory history = last.history.withRetiredVersions(retiredVersions(shard, before));
             byte[] bytes = CODEC.encode(new Content(versionsWith(shard.versions()), history, schemas));
             if (!Arrays.equals(bytes, store.read())) {
                 store.write(bytes);
             }
         }
         store.setUnreadyReason("");
+    }
+
+    /** Keeps the recorded list until the running version has led the shard, which then shows what that version needs. */
+    private List<Long> retiredVersions(SchemaHistory shard, @Nullable Content before) {
+        if (shard.current() != own.id) {
+            return before == null ? List.of() : before.last.retiredVersions();
+        }
+        boolean needsDeclarations = shard.entries().stream()
+                .anyMatch(entry -> entry.isLive() && !entry.declarations().isEmpty());
+        return needsDeclarations ? List.of() : shard.retiredVersions();
     }
 
     /**
