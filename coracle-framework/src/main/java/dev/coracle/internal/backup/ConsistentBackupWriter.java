@@ -198,7 +198,8 @@ public final class ConsistentBackupWriter {
         int count = pauses.merge(absent, 1, Integer::sum);
         if (count > (absent.equals(first.group(absent.name())) ? MAX_PAUSES : MAX_PAUSES_IF_CHANGED)) {
             throw new IOException("no host that was asked runs the group \"" + absent.name()
-                    + "\". Start its hosts with a release that has its type, or delete the group. "
+                    + "\". Start its hosts with a release that has its type. Delete the group only if you no longer"
+                    + " need its data. "
                     + HostBackupHeader.LEAVE_OUT);
         }
         SnapshotDownloadStream.await(hosts.pause(PAUSE_NANOS << (count - 1)));

@@ -58,8 +58,10 @@ record SchemaChangeCheck(RecordedSchemas recorded, List<RoleHistory> topics, boo
 
     /** Describes the types for which a retired version has a lower revision than the recorded schemas. */
     List<String> retiredRevisions() {
+        if (!recorded.history.retiredVersions().contains(recorded.own.id)) {
+            return List.of();
+        }
         return recorded.history.entries().stream()
-                .filter(entry -> recorded.history.retiredVersions().contains(recorded.own.id))
                 .map(recorded::conversionOf)
                 .filter(Objects::nonNull)
                 .flatMap(conversion -> conversion.laterRevisions.stream())

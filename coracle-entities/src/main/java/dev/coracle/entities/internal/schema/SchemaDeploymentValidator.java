@@ -55,9 +55,8 @@ public final class SchemaDeploymentValidator {
             directory.warnUnreadable("schemas", e);
             return "";
         }
-        // A release that has lost its SchemaRevision annotations may have the ID of a retired version. Only the start
-        // is
-        // refused, so that hosts which a migration has overtaken in a rollout keep leading.
+        // A release that has lost its SchemaRevision annotations may have the ID of a retired version.
+        // Only the start is refused, so that older hosts keep leading if a migration runs during a rollout.
         SchemaChangeCheck check = new SchemaChangeCheck(last);
         return describe(
                 check,
