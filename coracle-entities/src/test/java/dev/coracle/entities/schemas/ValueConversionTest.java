@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.function.Function;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
@@ -63,6 +64,21 @@ class ValueConversionTest {
         NewPhoto read = (NewPhoto) plain(NewPhoto.class).read(plain(Photo.class), new Photo(new byte[] {7}));
         assertThat(read.image()).containsExactly(7);
         assertThat(read.thumbnail()).isNull();
+    }
+
+    record Prices(Map<BigDecimal, Long> counts) {}
+
+    record SortedPrices(SortedMap<BigDecimal, Long> counts) {}
+
+    @Test
+    void aMapThatBecomesSortedFailsIfTwoKeysCompareAsEqual() {
+        Version sorted = plain(SortedPrices.class);
+        Prices distinct = new Prices(Map.of(new BigDecimal("1.5"), 5L, new BigDecimal("1.25"), 7L));
+        assertThat(((SortedPrices) sorted.read(plain(Prices.class), distinct)).counts())
+                .isEqualTo(distinct.counts());
+        Prices equal = new Prices(Map.of(new BigDecimal("1.5"), 5L, new BigDecimal("1.50"), 7L));
+        assertThatThrownBy(() -> sorted.read(plain(Prices.class), equal))
+                .hasMessageContaining("two keys of SortedPrices.counts");
     }
 
     record Item(int count, float weight, String name) {}

@@ -120,6 +120,9 @@ public final class SchemaToSchemaValueConverter {
     private boolean isPositional = true;
     private boolean isComplete = true;
 
+    /** Whether a map may have become sorted. Its bytes stay readable, but different keys may then compare as equal. */
+    private boolean changesMapClass;
+
     public SchemaToSchemaValueConverter(
             SchemaTypeNode from, SchemaTypeNode to, Mode mode, List<ValueMigration> migrations) {
         this(from, to, mode, migrations, ConversionFacts.NONE);
@@ -231,7 +234,7 @@ public final class SchemaToSchemaValueConverter {
      */
     @SuppressWarnings("NullAway") // NullAway does not see that the codec accepts null.
     public byte[] convert(byte[] value, ValueSchema from, ValueSchema to) {
-        return isPositional ? value : to.values.encode(root.apply(from.values.decode(value)));
+        return isPositional && !changesMapClass ? value : to.values.encode(root.apply(from.values.decode(value)));
     }
 
     /**
@@ -399,6 +402,7 @@ public final class SchemaToSchemaValueConverter {
         for (int i = 0; i < to.fields.size(); i++) {
             parts.add(step(from.fields.get(i).type(), to.fields.get(i).type(), owner, place));
         }
+        changesMapClass |= parts.size() == 2 && !from.name.equals(to.name);
         return value -> {
             List<@Nullable Object> converted = new ArrayList<>();
             for (Object element : (List<?>) value) {
