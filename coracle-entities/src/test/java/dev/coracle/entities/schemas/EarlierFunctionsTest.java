@@ -73,7 +73,7 @@ class EarlierFunctionsTest {
         var direct = SameFields.TYPE
                 .migrate(Wide.Account.class, old -> new SameFields.Account(old.amount() * 100 + 1))
                 .reviewedMigrations(SameFields.Account.class, 3);
-        for (var type : List.of(SameFields.CHAINED, direct)) {
+        for (var type : List.of(direct, SameFields.CHAINED)) {
             assertThat(shard.deploy(type).of("a").find().join()).contains(new SameFields.Account(501));
         }
     }

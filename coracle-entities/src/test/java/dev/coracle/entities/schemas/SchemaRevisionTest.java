@@ -97,6 +97,14 @@ class SchemaRevisionTest {
                 .join();
     }
 
+    private void startAsFollower(EntityType<?> type) {
+        ShardSchemas follower = new ShardSchemas(EntitySchema.of(type));
+        follower.guard.setStore(shard.directory);
+        follower.load(ShardAccess.rowsOf(shard.machine));
+        assertThat(follower.guard.leadershipProblem(follower.recorded(), shard.level))
+                .isEmpty();
+    }
+
     @Test
     void aBackupIsRefusedUntilItsFunctionIsRestored() {
         storeFirstRevision();
@@ -145,11 +153,7 @@ class SchemaRevisionTest {
         assertThat(shard.tryDeploy(Wide.BARE)).contains("does not start", "restore its @SchemaRevision", "accept it");
 
         // The release without the function starts as a follower first.
-        ShardSchemas follower = new ShardSchemas(EntitySchema.of(Second.BARE));
-        follower.guard.setStore(shard.directory);
-        follower.load(ShardAccess.rowsOf(shard.machine));
-        assertThat(follower.guard.leadershipProblem(follower.recorded(), shard.level))
-                .isEmpty();
+        startAsFollower(Second.BARE);
         assertThat(shard.tryDeploy(Wide.BARE)).contains("does not start");
         assertThat(shard.deploy(Second.BARE).of("a").find().join()).contains(new Second.Account(500));
         assertThat(shard.tryDeploy(Wide.BARE)).contains("does not start");
@@ -177,6 +181,33 @@ class SchemaRevisionTest {
         shard.admin().migrate(progress -> {}).join();
         shard.deploy(LIMIT_REMOVED_WITH_REVISION);
         assertThat(shard.deploy(Wide.BARE).of("a").find().join()).contains(new Wide.Account(5));
+    }
+
+    @Test
+    void aCanaryThatHasNeverLedRollsBackToARetiredVersion() {
+        storeFirstRevision();
+        shard.deploy(Limited.BARE);
+        shard.admin().migrate(progress -> {}).join();
+        startAsFollower(LIMIT_REMOVED_WITH_REVISION);
+        assertThat(shard.deploy(Wide.BARE).of("a").find().join()).contains(new Wide.Account(5));
+    }
+
+    @Test
+    void aFunctionWhoseInputHasTheCurrentFieldsAndAnEarlierRevisionIsRefused(@TempDir Path folder) {
+        var third = SameFields.TYPE;
+        Path file = folder.resolve("accounts.schema");
+        shard.deploy(third)
+                .of("a")
+                .call(new SameFields.Put(new SameFields.Account(7)))
+                .join();
+        TestEntities.checkSchema(third, file);
+
+        var mislabelled = third.migrate(Wide.Account.class, old -> new SameFields.Account(-old.amount()))
+                .reviewedMigrations(SameFields.Account.class, 3);
+        assertThat(shard.tryDeploy(mislabelled)).contains("does not start", "@SchemaRevision(4)");
+        assertThatThrownBy(() -> TestEntities.checkSchema(mislabelled, file))
+                .hasMessageContaining("@SchemaRevision(4)");
+        assertThat(shard.deploy(third).of("a").find().join()).contains(new SameFields.Account(7));
     }
 
     @Test

@@ -85,11 +85,9 @@ final class MigrationSelector {
         if (from.revision != to.revision || !function.produces(to)) {
             return false;
         }
-        String layout = ValueMigration.layoutOf(from);
-        int listed = Collections.frequency(from.migratedFrom, List.of(layout));
-        boolean isNewTwin = listed < Collections.frequency(to.migratedFrom, List.of(layout))
-                && migrations.stream().anyMatch(other -> other.produces(to) && other.hasTwinInput(function));
-        return layout.equals(ValueMigration.layoutOf(function.input())) && (listed == 0 || isNewTwin);
+        List<String> layout = List.of(ValueMigration.layoutOf(from));
+        return layout.contains(ValueMigration.layoutOf(function.input()))
+                && Collections.frequency(from.migratedFrom, layout) < Collections.frequency(to.migratedFrom, layout);
     }
 
     /** Returns true if other functions lead from the same revision to the reader's type. */

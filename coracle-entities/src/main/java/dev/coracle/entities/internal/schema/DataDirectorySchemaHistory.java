@@ -90,7 +90,7 @@ record DataDirectorySchemaHistory(SchemaVersion own, SchemaStore store) {
             List<byte[]> schemas = last.history.entries().stream()
                     .map(entry -> last.schemaOf(entry).bytes)
                     .toList();
-            SchemaHistory history = last.history.withRetiredVersions(retiredVersions(shard, before));
+            SchemaHistory history = last.history.withRetiredVersions(retiredVersions(shard));
             byte[] bytes = CODEC.encode(new Content(versionsWith(shard.versions()), history, schemas));
             if (!Arrays.equals(bytes, store.read())) {
                 store.write(bytes);
@@ -99,10 +99,15 @@ record DataDirectorySchemaHistory(SchemaVersion own, SchemaStore store) {
         store.setUnreadyReason("");
     }
 
-    /** Keeps the recorded list until the running version has led the shard, which then shows what that version needs. */
-    private List<Long> retiredVersions(SchemaHistory shard, @Nullable Content before) {
+    /** Returns the retired versions, or none if stored values need a declaration of the running version. */
+    private List<Long> retiredVersions(SchemaHistory shard) {
         if (shard.current() != own.id) {
-            return before == null ? List.of() : before.last.retiredVersions();
+            // The shard shows what this version needs only after this version has led it.
+            RecordedSchemas last = lastVersion();
+            return last.history.entries().stream()
+                            .allMatch(entry -> last.declarationsFor(entry).isEmpty())
+                    ? last.history.retiredVersions()
+                    : List.of();
         }
         boolean needsDeclarations = shard.entries().stream()
                 .anyMatch(entry -> entry.isLive() && !entry.declarations().isEmpty());
