@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class GroupTypeSchemaFiles {
     private final Map<String, CodecSchemaFile> codecs = new TreeMap<>();
     private final Map<String, Store> stores = new TreeMap<>();
+    private final GroupTypeOrderFile order;
 
     /**
      * Checks that the application's types are compatible with the schemas in the data directory.
@@ -33,6 +34,7 @@ public final class GroupTypeSchemaFiles {
      */
     public GroupTypeSchemaFiles(Disk disk, DataDirectory directory, Map<String, MemberConfiguration<?, ?, ?>> samples)
             throws StartException, StorageException {
+        order = new GroupTypeOrderFile(disk, directory, samples.keySet());
         // Compute one schema ID for all group types. After a schema change, an error asks the operator to accept the
         // new ID, and accepting this one ID then covers every type that has changed.
         int checksum = 0;
@@ -71,6 +73,7 @@ public final class GroupTypeSchemaFiles {
      * first replica starts.
      */
     public void store(Set<String> typesWithReplicas) {
+        order.store();
         codecs.values().forEach(CodecSchemaFile::store);
         stores.forEach((type, store) -> {
             byte[] content = store.read();
@@ -79,6 +82,11 @@ public final class GroupTypeSchemaFiles {
                 store.write(new byte[0]);
             }
         });
+    }
+
+    /** Returns whether this host has been rolled back to a release from before it had the given type. */
+    public boolean isRolledBack(String type) {
+        return order.isRolledBack(type);
     }
 
     public void onUndecodableData(String type) {

@@ -426,13 +426,19 @@ public final class ReplicaLifecycleManager {
 
     /**
      * Returns whether the replica is not running although nothing has failed. That is the case if the application
-     * closed the replica. It is also the case if this host has never had the group's type, as during the rollout of a
-     * release that adds the type.
+     * closed the replica. It is also the case if this host lacks the group's type during the rollout or the rollback of
+     * the release that adds the type.
      */
     boolean isIdleByChoice() {
         StartedReplica last = state.started();
         StopReason reason = last == null ? null : last.lifecycle().stopReason();
-        return reason == null ? lacksType() && storedLog().lastIndex() == 0 : reason.kind() == StopReason.Kind.CLOSED;
+        if (reason != null) {
+            return reason.kind() == StopReason.Kind.CLOSED;
+        }
+        GroupMetadata current = group;
+        boolean isRolledBack =
+                current != null && files.shapes.isRolledBack(current.traits().type());
+        return lacksType() && (isRolledBack || storedLog().lastIndex() == 0);
     }
 
     public boolean lacksType() {
