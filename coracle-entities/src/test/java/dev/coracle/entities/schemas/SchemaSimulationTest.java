@@ -25,7 +25,7 @@ class SchemaSimulationTest {
                     "values are read by position",
                     Promise.NO_MISREAD,
                     "conversion/SchemaToSchemaValueConverter",
-                    "return isPositional ? value :",
+                    "return isPositional && !changesMapClass ? value :",
                     "return true ? value :"),
             bug(
                     "an older version ignores a newer field",
