@@ -414,6 +414,47 @@ class SchemaChangesTest {
     }
 
     @Test
+    void aPausedTaskStaysPausedThroughARenameAndItsRollback() {
+        shard.machine = null;
+        shard.directory = new RedeployableShard.Directory();
+        List<Object> inputs = new ArrayList<>();
+        for (Task<One.Account, ?> task : List.of(Tasks.FAX, Tasks.POST)) {
+            shard.services.add(task, (input, attempt) -> {
+                inputs.add(input);
+                throw new IOException("closed");
+            });
+        }
+        EntityType<One.Account> first = Tasks.BARE.task(Tasks.FAX);
+        EntityType<One.Account> renamed =
+                Tasks.BARE.task(Tasks.POST).renamedTask(Tasks.POST, "fax").renamedField(Parcel.class, "fax", "address");
+        shard.deploy(first);
+        shard.admin().pause("fax").join();
+        shard.deploy(first).of("ann").call(new Tasks.Send()).join();
+
+        shard.deploy(renamed);
+        migrate();
+        assertThat(shard.admin().paused().join()).containsExactly("post");
+        shard.deploy(first).of("bob").call(new Tasks.Send()).join();
+        shard.deploy(renamed);
+        assertThat(inputs).isEmpty();
+
+        shard.admin().resume("fax").join();
+        assertThat(inputs).containsExactly(new Parcel(3, "555"), new Parcel(3, "555"));
+        assertThat(shard.admin().paused().join()).isEmpty();
+    }
+
+    @Test
+    void aPauseOfARenamedCommandHoldsAfterARollback() {
+        shard.deploy(Two.TYPE);
+        shard.admin().pause("Post").join();
+        shard.deploy(One.TYPE).of("ann").call(new One.BookLater(11)).join();
+        shard.deliver();
+        assertThat(shard.admin().parked("", 9).join().values())
+                .extracting(work -> work.kind().name())
+                .containsExactly("MESSAGE", "REFUND");
+    }
+
+    @Test
     void aWaitingMessageKeepsItsDeclarationNeeded() {
         one.of("ann").call(new One.BookLater(11)).join();
         shard.deploy(Two.TYPE);

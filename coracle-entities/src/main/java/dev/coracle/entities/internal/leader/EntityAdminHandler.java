@@ -22,7 +22,6 @@ import dev.coracle.entities.internal.format.StoredTask;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
 import dev.coracle.entities.internal.schema.EntityValueCodec;
 import dev.coracle.entities.internal.schema.ShardSchemas;
-import dev.coracle.entities.internal.schema.TaskDefinition;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -117,8 +116,7 @@ record EntityAdminHandler(
             return levelTooLow("pausing", "would ignore the pause");
         }
         // An imported file may list a paused command class or task type that has since been renamed or removed.
-        TaskDefinition<?, ?> task = schemas.own.taskNamed(requested);
-        String commandClass = task != null ? task.name() : schemas.own.currentName(requested);
+        String commandClass = schemas.own.allNamesOf(requested).get(0);
         List<String> known = Stream.concat(
                         schemas.type.requests().commandClasses().stream(), schemas.own.taskInputs.keySet().stream())
                 .toList();

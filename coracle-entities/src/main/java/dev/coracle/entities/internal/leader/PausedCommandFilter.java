@@ -11,6 +11,8 @@ import java.util.TreeSet;
 /**
  * The command classes whose timers and messages are paused. An instance is used while the leader builds one log entry
  * (a batch), so pausing or resuming a class takes effect in the next batch.
+ *
+ * <p>A pause of a renamed class or task type is stored under all its names, so that it also holds after a rollback.
  */
 final class PausedCommandFilter {
     /**
@@ -26,14 +28,29 @@ final class PausedCommandFilter {
         this.version = version;
         this.batch = batch;
         batch.suspicions.removeIf(suspicion -> !suspicion.isPause());
-        batch.suspicions.replaceAll(pause ->
-                new Suspicion(version.currentName(pause.commandClass()), pause.endedLeaders(), pause.timeMillis()));
+        List.copyOf(batch.suspicions).forEach(this::addUnderAllNames);
         names = new TreeSet<>(pausedElsewhere);
         names.addAll(inThisShard());
     }
 
+    private void addUnderAllNames(Suspicion pause) {
+        for (String name : version.allNamesOf(pause.commandClass())) {
+            if (batch.suspicions.stream()
+                    .noneMatch(other -> other.commandClass().equals(name))) {
+                batch.suspicions.add(new Suspicion(name, pause.endedLeaders(), pause.timeMillis()));
+            }
+        }
+    }
+
+    private boolean isFor(Suspicion pause, String commandClass) {
+        return version.allNamesOf(commandClass).contains(pause.commandClass());
+    }
+
     List<String> inThisShard() {
-        return batch.suspicions.stream().map(Suspicion::commandClass).toList();
+        return batch.suspicions.stream()
+                .map(pause -> version.allNamesOf(pause.commandClass()).get(0))
+                .distinct()
+                .toList();
     }
 
     /**
@@ -48,18 +65,16 @@ final class PausedCommandFilter {
 
     void pause(String commandClass, int cause) {
         if (cause == Suspicion.PAUSED_BY_OPERATOR || !inThisShard().contains(commandClass)) {
-            batch.suspicions.removeIf(pause -> pause.commandClass().equals(commandClass));
-            batch.suspicions.add(new Suspicion(commandClass, cause, batch.nowMillis));
+            batch.suspicions.removeIf(pause -> isFor(pause, commandClass));
+            addUnderAllNames(new Suspicion(commandClass, cause, batch.nowMillis));
         }
     }
 
     void resume(String commandClass) {
-        batch.suspicions.removeIf(pause -> commandClass.equals(EntityAdmin.ALL_CLASSES)
-                || pause.commandClass().equals(commandClass));
+        batch.suspicions.removeIf(pause -> commandClass.equals(EntityAdmin.ALL_CLASSES) || isFor(pause, commandClass));
     }
 
     void endAutomaticPause(String commandClass) {
-        batch.suspicions.removeIf(
-                pause -> pause.isAutomaticPause() && pause.commandClass().equals(commandClass));
+        batch.suspicions.removeIf(pause -> pause.isAutomaticPause() && isFor(pause, commandClass));
     }
 }

@@ -256,6 +256,18 @@ public final class SchemaVersion {
         return formerClasses.getOrDefault(name, name);
     }
 
+    /** Returns the current name of a command class or task type, followed by its former names. */
+    public List<String> allNamesOf(String name) {
+        Map<String, String> renames = taskNamed(name) == null ? formerClasses : formerTasks;
+        String current = renames.getOrDefault(name, name);
+        List<String> names = new ArrayList<>(List.of(current));
+        renames.keySet().stream()
+                .filter(former -> current.equals(renames.get(former)))
+                .sorted()
+                .forEach(names::add);
+        return names;
+    }
+
     /**
      * Returns true if this is the first call with the given log message. Shards use this to log each message only once.
      */
