@@ -195,13 +195,14 @@ class RealHostsTest {
     void aLeaderThatCannotReadAFileStopsAndTheNextLeaderRunsTheQuery() throws Exception {
         accounts.of("ann").call(new Open(7), Once.key("open")).join();
         String shard = EntityAdmin.of(client, "accounts").inspect("ann").join().shard();
-        // Rows that no read has cached, and that fill most of the file.
-        accounts.of("ann")
-                .call(
-                        rule(account -> LongStream.range(0, 20_000)
-                                .forEach(n -> account.table(BOOKINGS).put(n, n))),
-                        Once.key("fill"))
-                .join();
+        // Rows that no read has cached, and that fill most of the file. A single call that writes them all can run for
+        // two of these short election timeouts, and then counts as hung.
+        for (long first = 0; first < 20_000; first += 500) {
+            long from = first;
+            Run fill = rule(account -> LongStream.range(from, from + 500)
+                    .forEach(n -> account.table(BOOKINGS).put(n, n)));
+            accounts.of("ann").call(fill, Once.key("fill" + from)).join();
+        }
         int leader = (int) hosts[0].status(shard).orElseThrow().leader();
         var replica = hosts[leader - 1].replicas().get(shard);
         replica.snapshot().join();
