@@ -95,6 +95,10 @@ final class RedeployableShard implements EntityShardRouter.Shard {
     Directory directory = new Directory();
     InMemoryShard machine;
     int level = 9;
+    private long term = 1;
+
+    /** Whether the leader crashes when it next retries a timer or message as a suspect. */
+    boolean crashesOnSuspect;
 
     /** Whether callers send their requests as releases before level 9 do. */
     boolean hasOldCallers;
@@ -204,8 +208,14 @@ final class RedeployableShard implements EntityShardRouter.Shard {
 
     private void settle() {
         for (ShardRequest batch;
-                (batch = machine.decide(ShardAccess.turn(calls, now, level)).orElse(null)) != null; ) {
+                (batch = machine.decide(ShardAccess.turn(calls, now, level, term))
+                                .orElse(null))
+                        != null; ) {
             machine.apply(batch, log);
+            if (crashesOnSuspect && ((Batch) batch).progress().mark() != null) {
+                crashesOnSuspect = false;
+                term++;
+            }
             events.addAll(((Batch) batch).events());
             undelivered.addAll(((Batch) batch).messages());
         }

@@ -438,7 +438,12 @@ class SchemaChangesTest {
         shard.deploy(renamed);
         assertThat(inputs).isEmpty();
 
-        shard.admin().resume("fax").join();
+        assertThat(shard.machine.warnings())
+                .filteredOn(text -> text.contains("paused"))
+                .singleElement()
+                .asString()
+                .contains("tasks of post");
+        assertThat(shard.admin().resume("fax").join()).isTrue();
         assertThat(inputs).containsExactly(new Parcel(3, "555"), new Parcel(3, "555"));
         assertThat(shard.admin().paused().join()).isEmpty();
     }
@@ -448,6 +453,39 @@ class SchemaChangesTest {
         shard.deploy(Two.TYPE);
         shard.admin().pause("Post").join();
         shard.deploy(One.TYPE).of("ann").call(new One.BookLater(11)).join();
+        shard.deliver();
+        assertThat(shard.admin().parked("", 9).join().values())
+                .extracting(work -> work.kind().name())
+                .containsExactly("MESSAGE", "REFUND");
+    }
+
+    @Test
+    void anAutomaticPauseOfAFormerNameDoesNotReplaceAnOperatorsPause() {
+        one.of("ann").call(new One.BookLater(11)).join();
+        shard.deploy(Two.TYPE);
+        shard.admin().pause("Post").join();
+        shard.advance(Duration.ofMinutes(2));
+        String timer = shard.admin().parked("", 9).join().values().get(0).id();
+        for (int crash = 0; crash < 2; crash++) {
+            shard.crashesOnSuspect = true;
+            shard.admin().repeat(timer).join();
+            assertThat(shard.crashesOnSuspect).isFalse();
+        }
+
+        assertThat(shard.admin().repeat(timer).join()).isTrue();
+
+        assertThat(shard.admin().paused().join()).containsExactly("Post");
+    }
+
+    @Test
+    void renamingATaskDoesNotResumeACommandWithTheSameName() {
+        shard.deploy(One.TYPE.task(Task.<One.Account, Letter>of("Book", Letter.class)));
+        shard.admin().pause("Book").join();
+        Task<One.Account, Letter> task = Task.of("book", Letter.class);
+        shard.deploy(One.TYPE.task(task).renamedTask(task, "Book"))
+                .of("ann")
+                .call(new One.BookLater(11))
+                .join();
         shard.deliver();
         assertThat(shard.admin().parked("", 9).join().values())
                 .extracting(work -> work.kind().name())

@@ -79,9 +79,9 @@ record EntityAdminHandler(
             return pause(pause.commandClass(), turn.requiredLevel());
         }
         if (request instanceof ShardRequest.Resume resume) {
-            ShardResponse before = listPaused();
+            List<String> before = paused.storedNames();
             paused.resume(resume.commandClass());
-            return before;
+            return ShardResponse.ofValue(ShardRequest.ListPaused.CLASSES.encode(before));
         }
         if (request instanceof ShardRequest.Migrate) {
             return schemas.usesTags()

@@ -30,13 +30,12 @@ final class PausedCommandFilter {
         batch.suspicions.removeIf(suspicion -> !suspicion.isPause());
         List.copyOf(batch.suspicions).forEach(this::addUnderAllNames);
         names = new TreeSet<>(pausedElsewhere);
-        names.addAll(inThisShard());
+        names.addAll(storedNames());
     }
 
     private void addUnderAllNames(Suspicion pause) {
         for (String name : version.allNamesOf(pause.commandClass())) {
-            if (batch.suspicions.stream()
-                    .noneMatch(other -> other.commandClass().equals(name))) {
+            if (!storedNames().contains(name)) {
                 batch.suspicions.add(new Suspicion(name, pause.endedLeaders(), pause.timeMillis()));
             }
         }
@@ -46,9 +45,15 @@ final class PausedCommandFilter {
         return version.allNamesOf(commandClass).contains(pause.commandClass());
     }
 
+    /** Returns the current and former names of the classes that are paused in this shard. */
+    List<String> storedNames() {
+        return batch.suspicions.stream().map(Suspicion::commandClass).toList();
+    }
+
+    /** Returns the current names of the classes that are paused in this shard. */
     List<String> inThisShard() {
-        return batch.suspicions.stream()
-                .map(pause -> version.allNamesOf(pause.commandClass()).get(0))
+        return storedNames().stream()
+                .map(name -> version.allNamesOf(name).get(0))
                 .distinct()
                 .toList();
     }
@@ -64,7 +69,7 @@ final class PausedCommandFilter {
     }
 
     void pause(String commandClass, int cause) {
-        if (cause == Suspicion.PAUSED_BY_OPERATOR || !inThisShard().contains(commandClass)) {
+        if (cause == Suspicion.PAUSED_BY_OPERATOR || !storedNames().contains(commandClass)) {
             batch.suspicions.removeIf(pause -> isFor(pause, commandClass));
             addUnderAllNames(new Suspicion(commandClass, cause, batch.nowMillis));
         }

@@ -139,12 +139,15 @@ public interface ShardStateMachine
 
     @Override
     default List<String> warnings() {
+        var version = state().schemas.own;
         Stream<String> pauses = state().head().progress().suspicions().stream()
                 .filter(ShardCountersAndCursors.Suspicion::isPause)
-                .map(pause -> (state().schemas.own.taskNamed(pause.commandClass()) == null
+                .map(pause -> (version.taskNamed(pause.commandClass()) == null
                                 ? "the timers and messages of "
                                 : "the tasks of ")
-                        + (pause.commandClass().equals(EntityAdmin.ALL_CLASSES) ? "all classes" : pause.commandClass())
+                        + (pause.commandClass().equals(EntityAdmin.ALL_CLASSES)
+                                ? "all classes"
+                                : version.allNamesOf(pause.commandClass()).get(0))
                         + (pause.isAutomaticPause()
                                 ? " are paused, because one of them crashed or hung two leaders. Deploy a fix, and"
                                 : " were paused by an operator. To continue,")
@@ -154,7 +157,7 @@ public interface ShardStateMachine
                                 .filter(ShardFence::isClosed)
                                 .map(ShardFence::reason)
                                 .toList(),
-                        pauses.toList(),
+                        pauses.distinct().toList(),
                         state().indexes.warnings(),
                         state().schemas.warnings(),
                         state().tasks.warnings(state().head().progress().tasks()))

@@ -34,7 +34,17 @@ public final class ShardAccess {
     }
 
     public static TestShardBatchContext turn(Queue<TestShardBatchContext.LocalCall> calls, Instant now, int level) {
+        return turn(calls, now, level, 1);
+    }
+
+    public static TestShardBatchContext turn(
+            Queue<TestShardBatchContext.LocalCall> calls, Instant now, int level, long term) {
         return new TestShardBatchContext(calls, now, 0) {
+            @Override
+            public long term() {
+                return term;
+            }
+
             @Override
             public int requiredLevel() {
                 return level;
