@@ -19,7 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A snapshot of 256 MiB, or 1 GiB with {@code -Dcoracle.large}, from a member's state to another one's, in two processes with little memory. */
 @Tag("long")
-@Tag("quarter-2")
 class LargeSnapshotLongTest {
     private static final long SNAPSHOT_BYTES = Boolean.getBoolean("coracle.large") ? 1L << 30 : 256L << 20;
 

@@ -50,7 +50,6 @@ import org.yaml.snakeyaml.Yaml;
  * address are replaced in the commands, since the members share this machine.
  */
 @Tag("long")
-@Tag("quarter-3")
 class DeploymentTest {
     private static final Path DEPLOY = Path.of(System.getProperty("coracle.root"), "deploy");
 

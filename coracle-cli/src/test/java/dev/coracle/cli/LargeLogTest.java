@@ -18,7 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A log of 256 MiB, or 2 GiB with {@code -Dcoracle.large}, in processes whose heap has 64 MiB: written, opened, served, looked at. */
 @Tag("long")
-@Tag("quarter-2")
 class LargeLogTest {
     private static final long NEEDED_BYTES = LargeLog.BYTES + (1L << 30);
     private static final int READ_BYTES = 64 << 10;

@@ -31,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Goes beyond each of the guide's limits of etcd's API, in a process with a small heap, beside a {@link Bystander}. */
 @Tag("long")
-@Tag("quarter-3")
 @Timeout(180)
 class BeyondLimitsTest {
     private static final int CONNECTIONS = 4_096 * MemberProcess.HEAP_MIB / 192;

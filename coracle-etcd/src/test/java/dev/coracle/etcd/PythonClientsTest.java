@@ -18,7 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Patroni's back end {@code etcd3} and {@code etcd3gw}, which speak only JSON, on three members of which the leader is killed. */
 @Tag("long")
-@Tag("quarter-3")
 class PythonClientsTest {
     private static final Path PACKAGES = Path.of("target", "python").toAbsolutePath();
 

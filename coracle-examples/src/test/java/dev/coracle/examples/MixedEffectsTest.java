@@ -32,6 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * and go back to the release, which finishes what is pending.
  */
 @Tag("long")
+@Tag("every-commit")
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class MixedEffectsTest {
     /** A host, and the version that runs it at the moment. */

@@ -69,6 +69,7 @@ class MixedHostsTest {
     }
 
     @ParameterizedTest
+    @Tag("every-commit")
     @MethodSource("releases")
     @NeedsReleases
     void eachVersionServesTheOther(Path version) throws Exception {

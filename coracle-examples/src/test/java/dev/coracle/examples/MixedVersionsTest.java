@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * other, serves the other's clients, continues on the other's directories, and restores the other's backups.
  */
 @Tag("long")
+@Tag("every-commit")
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class MixedVersionsTest {
     /** A member, and the version that runs it at the moment. */

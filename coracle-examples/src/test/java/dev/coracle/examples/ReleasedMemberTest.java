@@ -28,6 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** A member of a released version leads a cluster with members of this one, and all are replaced under load. */
 @Tag("long")
+@Tag("every-commit")
 @Timeout(120)
 class ReleasedMemberTest {
     /** Adds numbers up. */

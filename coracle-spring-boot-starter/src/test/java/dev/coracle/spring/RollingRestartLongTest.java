@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Restarts three Spring processes in turn under load, and waits only for readiness, as Kubernetes does. */
 @Tag("long")
+@Tag("every-commit")
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Process.destroy runs no shutdown hooks")
 class RollingRestartLongTest {
 

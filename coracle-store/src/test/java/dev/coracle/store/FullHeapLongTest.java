@@ -26,7 +26,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Fills members with small heaps, which exit at their first {@link OutOfMemoryError}. */
 @Tag("long")
-@Tag("quarter-1")
 @Timeout(600)
 class FullHeapLongTest {
     private static final String SERIAL = "-XX:+UseSerialGC";

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The store on a host whose other groups all hang, while other processes flood them. */
 @Tag("long")
+@Tag("every-commit")
 @Timeout(180)
 class HungShardsLongTest {
     private static final int SHARDS = 64;

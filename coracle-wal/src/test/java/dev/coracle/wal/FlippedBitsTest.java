@@ -89,7 +89,6 @@ final class FlippedBitsTest {
     }
 
     @Tag("long")
-    @Tag("quarter-2")
     @Test
     void everyFlippedBitOfAClosedLogIsFoundOrHarmless() throws IOException, StorageException {
         log.open().close();
@@ -103,7 +102,6 @@ final class FlippedBitsTest {
     }
 
     @Tag("long")
-    @Tag("quarter-2")
     @Test
     void everyFlippedBitOfALogThatAnotherProgramWroteIsFoundUpToTheCommitIndex() throws IOException, StorageException {
         log.forgetMark();
@@ -124,7 +122,6 @@ final class FlippedBitsTest {
     }
 
     @Tag("long")
-    @Tag("quarter-2")
     @Test
     void everyFlippedBitOfTheMarkChangesNothing() throws IOException, StorageException {
         log.open().close();

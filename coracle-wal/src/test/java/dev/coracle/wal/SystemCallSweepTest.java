@@ -29,7 +29,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * n. What it said that it had been told must be in its log, and nothing that it never wrote.
  */
 @Tag("long")
-@Tag("quarter-2")
 final class SystemCallSweepTest {
     private static final int KILLED = 128 + 9;
 

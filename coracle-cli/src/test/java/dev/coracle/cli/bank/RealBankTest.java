@@ -22,12 +22,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The simulation's bank on real hosts, through each operation once. {@code -Dcoracle.seed=N} chooses another order. */
 @Tag("long")
+@Tag("every-commit")
 class RealBankTest {
     @TempDir
     Path directory;
 
     @Test
-    @Tag("quarter-1")
     void onTheHeap() {
         run(
                 (site, random) -> new SimulatedBank(site, InMemoryAccount::new, random),
@@ -36,7 +36,6 @@ class RealBankTest {
     }
 
     @Test
-    @Tag("quarter-2")
     void onRocksDb() {
         run(
                 (site, random) -> new SimulatedBank(site, RocksDbAccount::new, random),

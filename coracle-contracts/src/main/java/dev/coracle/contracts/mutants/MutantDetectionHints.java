@@ -13,14 +13,10 @@ import java.util.TreeMap;
  * entry is only a hint: the test must still observe the failure, and otherwise does a full search.
  *
  * <p>The file has one line per bug: its name, {@code " = "}, and the place. With {@code -Dcoracle.finds.write}, the
- * mutation tests update the file. With {@code -Dcoracle.bugs.quarter=N}, where N is 0 to 3, they test only a quarter of
- * the bugs.
+ * mutation tests update the file.
  */
 public final class MutantDetectionHints {
     private static final String SEPARATOR = " = ";
-
-    /** The quarter of the bugs that this run tests, from 0 to 3, or negative to test all bugs. */
-    private static final int QUARTER = Integer.getInteger("coracle.bugs.quarter", -1);
 
     private final Path file;
     private final Map<String, String> places = new TreeMap<>();
@@ -36,11 +32,6 @@ public final class MutantDetectionHints {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-    }
-
-    /** Checks whether this run tests the given bug. */
-    public static boolean isHunted(Mutant bug) {
-        return QUARTER < 0 || Math.floorMod(bug.name().hashCode(), 4) == QUARTER;
     }
 
     /** Returns where the bug was last found. */

@@ -89,9 +89,7 @@ class ReadSimulationTest {
     @Tag("background")
     Stream<DynamicTest> eachBugIsFoundByItsPromise() {
         MutantDetectionHints known = new MutantDetectionHints("entities");
-        return BUGS.stream()
-                .filter(MutantDetectionHints::isHunted)
-                .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> detect(bug, known)));
+        return BUGS.stream().map(bug -> DynamicTest.dynamicTest(bug.name(), () -> detect(bug, known)));
     }
 
     private static void detect(Mutant bug, MutantDetectionHints known) throws Exception {

@@ -126,8 +126,7 @@ class SchemaSimulationTest {
     Stream<DynamicTest> eachBugIsFoundByItsPromise() {
         MutantDetectionHints known = new MutantDetectionHints("entities");
         return BUGS.stream()
-                .filter(bug -> MutantDetectionHints.isHunted(bug)
-                        && bug.name().matches(System.getProperty("coracle.harness.only", ".*")))
+                .filter(bug -> bug.name().matches(System.getProperty("coracle.harness.only", ".*")))
                 .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> hunt(bug, known)));
     }
 

@@ -258,8 +258,7 @@ public class EntityBugsTest {
     Stream<DynamicTest> isFoundByItsPromise() {
         MutantDetectionHints known = new MutantDetectionHints("entities");
         return BUGS.stream()
-                .filter(bug -> MutantDetectionHints.isHunted(bug)
-                        && bug.name().matches(System.getProperty("coracle.harness.only", ".*")))
+                .filter(bug -> bug.name().matches(System.getProperty("coracle.harness.only", ".*")))
                 .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> hunt(bug, known)));
     }
 

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  * directories. For the same reason it dies of its next snapshot, 10,000 entries later; no test writes so many to one.
  */
 @Tag("long")
+@Tag("every-commit")
 @Execution(ExecutionMode.CONCURRENT)
 class MixedClusterTest {
     /** Both programs take a snapshot after 10,000 entries, and keep 10,000 before it. So it takes two to drop what a follower misses. */

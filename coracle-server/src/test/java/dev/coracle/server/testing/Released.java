@@ -26,8 +26,8 @@ public final class Released {
     /** The releases in their order. One that is not listed counts as newer than these. */
     private static final List<String> ORDER = readOrder();
 
-    /** Whether {@link #oldestAndNewest} leaves out the oldest release. CI sets the property for three commits in four. */
-    private static final boolean SKIPS_OLDEST = Boolean.getBoolean("coracle.skip.oldest.release");
+    /** Whether tests run only the newest release's code. They still open the stored data of every release. */
+    private static final boolean RUNS_ONLY_NEWEST = Boolean.getBoolean("coracle.newest.release.only");
 
     private static final Path FOLDER = Path.of(System.getProperty("coracle.shared", "."), "released");
 
@@ -80,9 +80,14 @@ public final class Released {
         return since("4d560711");
     }
 
-    /** Returns a release and all later ones. */
+    /** Returns the releases whose code a test of every release runs. */
+    public static List<Path> runnable() throws IOException {
+        return RUNS_ONLY_NEWEST ? newest() : versions();
+    }
+
+    /** Returns the {@linkplain #runnable runnable} releases from the given one on. */
     public static List<Path> since(String commit) throws IOException {
-        return matching(version -> isAtLeast(version, commit));
+        return runnable().stream().filter(version -> isAtLeast(version, commit)).toList();
     }
 
     /** Returns whether a release is the given one or a later one. */
@@ -95,16 +100,10 @@ public final class Released {
         return oldestAndNewest(versions());
     }
 
-    /**
-     * Returns the first and the last of some versions, and those whose place in the order is not known. The property
-     * {@code coracle.skip.oldest.release} leaves out the first.
-     */
-    public static List<Path> oldestAndNewest(List<Path> versions) {
-        return versions.stream()
-                .filter(version -> (!SKIPS_OLDEST && version.equals(versions.get(0)))
-                        || version.equals(versions.get(versions.size() - 1))
-                        || rank(version) == ORDER.size())
-                .toList();
+    /** Returns the first and the last of some releases, and the newest release, if they are {@link #runnable}. */
+    public static List<Path> oldestAndNewest(List<Path> versions) throws IOException {
+        List<Path> chosen = List.of(versions.get(0), versions.get(versions.size() - 1), newest().get(0));
+        return runnable().stream().filter(chosen::contains).toList();
     }
 
     /** Whether the members of a version can say which founders they have. */

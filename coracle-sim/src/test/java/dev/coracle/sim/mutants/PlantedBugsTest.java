@@ -57,9 +57,7 @@ class PlantedBugsTest {
         }
         for (Mutants.Group group : Mutants.GROUPS) {
             for (Mutant mutant : group.mutants()) {
-                if (MutantDetectionHints.isHunted(mutant)) {
-                    HUNTS.put(mutant, threads.submit(() -> hunt(mutant, Finders.of(group.scope()))));
-                }
+                HUNTS.put(mutant, threads.submit(() -> hunt(mutant, Finders.of(group.scope()))));
             }
         }
     }
@@ -123,10 +121,6 @@ class PlantedBugsTest {
     }
 
     private static void report() throws IOException {
-        if (HUNTS.size() < Mutants.ALL.size()) {
-            assertThat(FOUND).as("what was found").isNotEmpty();
-            return;
-        }
         assertThat(FOUND).as("what was found").hasSameSizeAs(Mutants.ALL);
         Files.writeString(Document.FILE, Document.of(FOUND));
         System.out.println("written: " + Document.FILE);

@@ -2,7 +2,6 @@ package dev.coracle.testkit.mutants;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.contracts.mutants.MutantDetectionHints;
 import dev.coracle.contracts.mutants.MutatingClassLoader;
 import dev.coracle.testsupport.Ports;
 import java.nio.file.Path;
@@ -36,7 +35,6 @@ class BankBugsTest {
     Stream<DynamicTest> isFoundByItsInvariant() {
         return BankBugs.ALL.stream()
                 .filter(bug -> !bug.equals(BankBugs.MISSED_GROUP))
-                .filter(MutantDetectionHints::isHunted)
                 .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> StoreBugsTest.requireFound(bug)));
     }
 }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.coracle.contracts.mutants.Mutant;
-import dev.coracle.contracts.mutants.MutantDetectionHints;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.HashMap;
@@ -52,10 +51,7 @@ class HarnessBugsTest {
     private static final Pattern ONLY = Pattern.compile(System.getProperty("coracle.harness.only", ""));
 
     private static final List<Mutant> BUGS = (ELUSIVE ? HarnessBugs.ELUSIVE : HarnessBugs.ALL)
-            .stream()
-                    .filter(MutantDetectionHints::isHunted)
-                    .filter(bug -> ONLY.matcher(bug.name()).find())
-                    .toList();
+            .stream().filter(bug -> ONLY.matcher(bug.name()).find()).toList();
 
     private static final Map<Mutant, Future<Optional<HarnessHunt.Found>>> HUNTS = new LinkedHashMap<>();
     private static final Map<Mutant, HarnessHunt.Found> FOUND = new HashMap<>();

@@ -1,6 +1,5 @@
 package dev.coracle.testkit.mutants;
 
-import dev.coracle.contracts.mutants.MutantDetectionHints;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
@@ -13,7 +12,6 @@ class LostMemberBugsTest {
     @TestFactory
     Stream<DynamicTest> isFoundByItsInvariant() {
         return LostMemberBugs.ALL.stream()
-                .filter(MutantDetectionHints::isHunted)
                 .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> StoreBugsTest.requireFound(bug)));
     }
 }

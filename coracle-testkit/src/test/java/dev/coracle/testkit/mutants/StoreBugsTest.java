@@ -3,7 +3,6 @@ package dev.coracle.testkit.mutants;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.contracts.mutants.Mutant;
-import dev.coracle.contracts.mutants.MutantDetectionHints;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
@@ -19,9 +18,7 @@ class StoreBugsTest {
 
     @TestFactory
     Stream<DynamicTest> isFoundByItsInvariant() {
-        return StoreBugs.ALL.stream()
-                .filter(MutantDetectionHints::isHunted)
-                .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> requireFound(bug)));
+        return StoreBugs.ALL.stream().map(bug -> DynamicTest.dynamicTest(bug.name(), () -> requireFound(bug)));
     }
 
     static void requireFound(Mutant bug) throws Exception {

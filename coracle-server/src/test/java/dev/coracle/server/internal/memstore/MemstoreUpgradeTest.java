@@ -38,6 +38,7 @@ import picocli.CommandLine;
 
 /** Upgrades three members of the oldest and of the newest release, the leader first, while values are inserted and deleted. */
 @Tag("long")
+@Tag("every-commit")
 @Timeout(180)
 class MemstoreUpgradeTest {
     private static final String WITHOUT_DELETIONS = "7b47f5f";

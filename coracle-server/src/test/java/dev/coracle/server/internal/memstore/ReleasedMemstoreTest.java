@@ -66,6 +66,7 @@ class ReleasedMemstoreTest {
     }
 
     @Tag("long")
+    @Tag("every-commit")
     @ParameterizedTest
     @MethodSource("versionsBeforeLevels")
     @NeedsReleases

@@ -38,7 +38,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The status page in a browser, at a plain HTTP host name, to which browsers send no {@code Sec-Fetch-Site}. */
 @Tag("long")
-@Tag("quarter-3")
 @Timeout(300)
 class StatusPageBrowserTest {
     private static final String CLUSTER = "<b>orders</b>";

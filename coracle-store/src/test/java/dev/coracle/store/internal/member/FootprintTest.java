@@ -38,7 +38,6 @@ class FootprintTest {
             "-XX:MarkSweepDeadRatio=0 -XX:-UseTLAB -XX:SoftRefLRUPolicyMSPerMB=0";
 
     @Tag("long")
-    @Tag("quarter-1")
     @ParameterizedTest
     @ValueSource(strings = {"-XX:+UseSerialGC", "-XX:+UseG1GC -XX:-UseCompressedOops"})
     void theEstimateIsAboveTheMeasuredSizeButNotFar(String options) throws Exception {
