@@ -82,9 +82,9 @@ public final class RaftHost implements AutoCloseable {
      *
      * @throws IllegalArgumentException if the group is unknown to this host, or has a different type
      */
-    @SuppressWarnings("unchecked") // The cast is safe, because slot() checks the group's type.
+    @SuppressWarnings("unchecked") // The cast is safe, because lifecycle() checks the group's type.
     public <C, R extends @Nullable Object> RaftClient<C, R> client(String name, GroupType<C, R, ?> type) {
-        ReplicaLifecycleManager lifecycle = slot(name, type);
+        ReplicaLifecycleManager lifecycle = lifecycle(name, type);
         return (RaftClient<C, R>) lifecycle.clients().client(() -> {
             GroupClientDependencies client = host.replicas().newClient(lifecycle, type.settings());
             return new RaftClient<>(
@@ -117,7 +117,7 @@ public final class RaftHost implements AutoCloseable {
             // the two steps would leave the cache with the old client but the new manager, so the deletion would go
             // unnoticed.
             List<ReplicaLifecycleManager> lifecycles = GroupNames.ofSet(name, declared.shards()).stream()
-                    .map(this::slot)
+                    .map(this::lifecycle)
                     .toList();
             known = new CachedShardClients(
                     type,
@@ -137,11 +137,11 @@ public final class RaftHost implements AutoCloseable {
      *
      * @throws IllegalArgumentException if the group is unknown to this host, or has a different type
      */
-    @SuppressWarnings("unchecked") // The cast is safe, because slot() checks the group's type.
+    @SuppressWarnings("unchecked") // The cast is safe, because lifecycle() checks the group's type.
     public <C, R extends @Nullable Object, S extends StateMachine<C, R>> Optional<Raft<C, R, S>> replica(
             String name, GroupType<C, R, S> type) {
         return Optional.ofNullable(
-                        (RaftMemberComponents<C, R, S>) slot(name, type).running())
+                        (RaftMemberComponents<C, R, S>) lifecycle(name, type).running())
                 .map(engine -> new Raft<>(engine, true));
     }
 
@@ -157,7 +157,7 @@ public final class RaftHost implements AutoCloseable {
      */
     public <C, R extends @Nullable Object, S extends StateMachine<C, R>> Optional<Raft<C, R, S>> pendingReplica(
             String name, GroupType<C, R, S> type) {
-        ReplicaLifecycleManager lifecycle = slot(name, type);
+        ReplicaLifecycleManager lifecycle = lifecycle(name, type);
         return host.awaitsOtherHosts(lifecycle)
                 ? Optional.of(new Raft<>(new UncreatedReplicaPlaceholder<C, R, S>(
                         lifecycle.whenRunning(), () -> lifecycle.status().whyNotRunning(), host.root())))
@@ -265,7 +265,7 @@ public final class RaftHost implements AutoCloseable {
      * @throws IllegalArgumentException if the group is unknown to this host
      */
     public CompletableFuture<@Nullable Void> restart(String name) {
-        ReplicaLifecycleManager lifecycle = slot(name);
+        ReplicaLifecycleManager lifecycle = lifecycle(name);
         return requests().withoutResult(reply -> host.restart(lifecycle, reply));
     }
 
@@ -309,7 +309,7 @@ public final class RaftHost implements AutoCloseable {
      * hosts.
      */
     public Optional<GroupStatus> status(String name) {
-        return Optional.ofNullable(host.replicas().slot(name))
+        return Optional.ofNullable(host.replicas().lifecycle(name))
                 .filter(ReplicaLifecycleManager::concernsHost)
                 .flatMap(lifecycle -> host.status(
                                 List.of(lifecycle), groups -> groups.stream().findFirst())
@@ -388,7 +388,7 @@ public final class RaftHost implements AutoCloseable {
      * @throws IllegalArgumentException if the group is unknown to this host
      */
     public Optional<Raft<?, ?, ?>> replica(String name) {
-        RaftMemberComponents<?, ?, ?> engine = slot(name).running();
+        RaftMemberComponents<?, ?, ?> engine = lifecycle(name).running();
         return engine == null ? Optional.empty() : Optional.of(new Raft<>(engine, true));
     }
 
@@ -504,7 +504,7 @@ public final class RaftHost implements AutoCloseable {
         // fail.
         if (!host.root().node().hasStopped()
                 && host.replicas().slots().stream()
-                        .map(ReplicaLifecycleManager::row)
+                        .map(ReplicaLifecycleManager::metadata)
                         .anyMatch(group -> group != null
                                 && group.assignment() != null
                                 && selection.wanted().test(group.name()))) {
@@ -559,7 +559,7 @@ public final class RaftHost implements AutoCloseable {
     }
 
     private void requireNotStopped(GroupMetadata group) {
-        ReplicaLifecycleManager lifecycle = host.replicas().slot(group.name(), group.id());
+        ReplicaLifecycleManager lifecycle = host.replicas().lifecycle(group.name(), group.id());
         if (lifecycle != null && lifecycle.status().hasFailed()) {
             throw notRunning(group.name());
         }
@@ -579,7 +579,7 @@ public final class RaftHost implements AutoCloseable {
     }
 
     private void backupGroup(String name, long id, OutputStream out) throws IOException, StorageException {
-        ReplicaLifecycleManager lifecycle = host.replicas().slot(name, id);
+        ReplicaLifecycleManager lifecycle = host.replicas().lifecycle(name, id);
         RaftMemberComponents<?, ?, ?> engine = lifecycle == null ? null : lifecycle.running();
         if (engine == null) {
             throw notRunning(name);
@@ -687,8 +687,8 @@ public final class RaftHost implements AutoCloseable {
         return host.root().requests();
     }
 
-    private ReplicaLifecycleManager slot(String name) {
-        ReplicaLifecycleManager lifecycle = host.replicas().slot(name);
+    private ReplicaLifecycleManager lifecycle(String name) {
+        ReplicaLifecycleManager lifecycle = host.replicas().lifecycle(name);
         if (lifecycle == null) {
             throw new IllegalArgumentException(
                     "group: \"" + name + "\" is not known; this host declares " + declarations
@@ -699,8 +699,8 @@ public final class RaftHost implements AutoCloseable {
         return lifecycle;
     }
 
-    private ReplicaLifecycleManager slot(String name, GroupType<?, ?, ?> type) {
-        ReplicaLifecycleManager lifecycle = slot(name);
+    private ReplicaLifecycleManager lifecycle(String name, GroupType<?, ?, ?> type) {
+        ReplicaLifecycleManager lifecycle = lifecycle(name);
         requireType(name, lifecycle.type(), type);
         return lifecycle;
     }

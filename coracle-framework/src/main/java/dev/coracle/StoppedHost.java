@@ -295,7 +295,7 @@ public final class StoppedHost implements AutoCloseable {
      */
     public void backup(OutputStream out) throws IOException, StorageException {
         for (String group : stored.catalogue().groups().keySet()) {
-            if (stored.row(group).replicaOn(id()) == null) {
+            if (stored.metadata(group).replicaOn(id()) == null) {
                 throw new StorageException(
                         stored.noSuchGroup(group) + ". Back up the directories of several hosts together");
             }
@@ -431,7 +431,7 @@ public final class StoppedHost implements AutoCloseable {
     private void write(String group, ReadOnlyGroupLog log, InputStream data, long dataBytes, OutputStream out)
             throws IOException, StorageException {
         ClusterIdentityFile file = stored.file();
-        GroupMetadata metadata = stored.row(group);
+        GroupMetadata metadata = stored.metadata(group);
         GroupMemberIdentity identity = new GroupMemberIdentity(
                 file.dialect(),
                 metadata.clusterId(),

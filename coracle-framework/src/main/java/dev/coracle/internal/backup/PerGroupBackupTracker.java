@@ -33,7 +33,7 @@ final class PerGroupBackupTracker implements AutoCloseable {
     /** The maximum number of concurrent requests, which is well below a client's limit on pending requests. */
     private static final int REQUESTS_AT_ONCE = 256;
 
-    private record Part(GroupMetadata row, long host, boolean begun, long mark, BackupHeader head) {}
+    private record Part(GroupMetadata metadata, long host, boolean begun, long mark, BackupHeader head) {}
 
     /** Identifies the replica that supplies a group's data for the backup. */
     private record Source(String group, long clusterId, long memberId) {
@@ -95,7 +95,7 @@ final class PerGroupBackupTracker implements AutoCloseable {
      */
     void follow(GroupCatalogueState catalogue) throws IOException {
         requireExplained(catalogue);
-        parts.values().removeIf(part -> Source.of(part.row, part.host).in(catalogue) == null);
+        parts.values().removeIf(part -> Source.of(part.metadata, part.host).in(catalogue) == null);
     }
 
     void requireExplained(GroupCatalogueState catalogue) throws IOException {
@@ -163,7 +163,7 @@ final class PerGroupBackupTracker implements AutoCloseable {
                 ConsistentBackupRequest.Step.PROBE,
                 deleted,
                 (part, in) -> in.hasMore()
-                        ? new Part(part.row, part.host, in.bool("begun"), in.int64("mark"), part.head)
+                        ? new Part(part.metadata, part.host, in.bool("begun"), in.int64("mark"), part.head)
                         : part);
     }
 
@@ -175,7 +175,7 @@ final class PerGroupBackupTracker implements AutoCloseable {
      */
     boolean maybeMark(long mark) {
         Update ending = (part, in) ->
-                new Part(part.row, part.host, part.begun, mark, part.head.endingAt(in.int64("lastIndex")));
+                new Part(part.metadata, part.host, part.begun, mark, part.head.endingAt(in.int64("lastIndex")));
         return maybeUpdate(Part::begun, ConsistentBackupRequest.Step.MARK, mark, ending)
                 && maybeUpdate(part -> !part.begun, ConsistentBackupRequest.Step.MARK, 0, ending);
     }
@@ -186,12 +186,12 @@ final class PerGroupBackupTracker implements AutoCloseable {
         for (int first = 0; first < chosen.size(); first += REQUESTS_AT_ONCE) {
             Map<Part, CompletableFuture<byte[]>> replies = new LinkedHashMap<>();
             chosen.subList(first, Math.min(chosen.size(), first + REQUESTS_AT_ONCE))
-                    .forEach(part -> replies.put(part, send(part.host, step, part.row.name(), value)));
+                    .forEach(part -> replies.put(part, send(part.host, step, part.metadata.name(), value)));
             replies.forEach((part, reply) -> {
                 try {
-                    parts.put(part.row.name(), update.of(part, new ByteReader(SnapshotDownloadStream.await(reply))));
+                    parts.put(part.metadata.name(), update.of(part, new ByteReader(SnapshotDownloadStream.await(reply))));
                 } catch (IOException | MalformedException e) {
-                    forget(Source.of(part.row, part.host), e);
+                    forget(Source.of(part.metadata, part.host), e);
                 }
             });
         }
@@ -229,7 +229,7 @@ final class PerGroupBackupTracker implements AutoCloseable {
             Objects.requireNonNull(hosts.older()).write(group, out);
             return;
         }
-        String kind = part.row.traits().kind();
+        String kind = part.metadata.traits().kind();
         InputStream data = new SnapshotDownloadStream(
                 part.head.dataBytes(),
                 () -> fetch(part, ConsistentBackupRequest.Step.DATA, group).rest());

@@ -43,7 +43,7 @@ public record DeletedGroupRecords(SortedMap<String, PendingGroupDeletion> pendin
     /** Returns a copy with the given deletions added or replaced, and with completed deletions removed. */
     DeletedGroupRecords with(List<PendingGroupDeletion> changed) {
         SortedMap<String, PendingGroupDeletion> next = new TreeMap<>(pending);
-        changed.forEach(deletion -> next.put(deletion.row().name(), deletion));
+        changed.forEach(deletion -> next.put(deletion.metadata().name(), deletion));
         next.values().removeIf(PendingGroupDeletion::isComplete);
         return new DeletedGroupRecords(next, declared);
     }

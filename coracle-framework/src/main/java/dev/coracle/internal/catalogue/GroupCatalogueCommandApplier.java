@@ -135,7 +135,7 @@ final class GroupCatalogueCommandApplier {
         for (Dropped.Stop report : reports) {
             PendingGroupDeletion deletion =
                     reported.getOrDefault(report.group(), deletions.pending().get(report.group()));
-            if (deletion != null && deletion.row().id() == report.id()) {
+            if (deletion != null && deletion.metadata().id() == report.id()) {
                 reported.put(report.group(), deletion.without(report.host(), Math.max(0, report.voters())));
             }
         }
@@ -160,7 +160,7 @@ final class GroupCatalogueCommandApplier {
             }
         }
         command.foundings()
-                .forEach(restorePlan -> put(founded(Objects.requireNonNull(row(restorePlan.group())), restorePlan)));
+                .forEach(restorePlan -> put(founded(Objects.requireNonNull(metadata(restorePlan.group())), restorePlan)));
         return state();
     }
 
@@ -205,7 +205,7 @@ final class GroupCatalogueCommandApplier {
 
     GroupCatalogueState settle(List<Settle.Report> reports) {
         reports.forEach(
-                report -> Optional.ofNullable(row(report.group())).ifPresent(group -> put(settled(group, report))));
+                report -> Optional.ofNullable(metadata(report.group())).ifPresent(group -> put(settled(group, report))));
         return state();
     }
 
@@ -252,7 +252,7 @@ final class GroupCatalogueCommandApplier {
         return group.with(additions, replicas, assignment);
     }
 
-    private @Nullable GroupMetadata row(String name) {
+    private @Nullable GroupMetadata metadata(String name) {
         return changed.getOrDefault(name, before.get(name));
     }
 

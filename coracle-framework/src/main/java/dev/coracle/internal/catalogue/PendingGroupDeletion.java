@@ -10,12 +10,12 @@ import java.util.List;
  * of the deletion, and could keep acknowledging commands. The deletion therefore stays pending until too few replicas
  * remain to form a majority.
  *
- * @param row the group's last record in the cluster's catalogue of groups
+ * @param metadata the group's last record in the cluster's catalogue of groups
  * @param awaited the hosts that have neither stopped their replica nor been removed, in ascending order
  * @param voters the lowest number of voters that any replica reported when it stopped, or 0 if none has reported.
  *     Voters that were being removed are not counted
  */
-public record PendingGroupDeletion(GroupMetadata row, List<Long> awaited, int voters) {
+public record PendingGroupDeletion(GroupMetadata metadata, List<Long> awaited, int voters) {
     public PendingGroupDeletion {
         awaited = List.copyOf(awaited);
     }
@@ -29,18 +29,18 @@ public record PendingGroupDeletion(GroupMetadata row, List<Long> awaited, int vo
      * removed, so every later configuration has at least this many voters.
      */
     public int staying(List<Long> configured) {
-        return (int) row.staying().stream().filter(configured::contains).count();
+        return (int) metadata.staying().stream().filter(configured::contains).count();
     }
 
     /** Returns an error message that explains why the group's name cannot be reused yet. */
     public String describe() {
-        return "the deleted group \"" + row.name() + "\" may still run on the hosts " + awaited
+        return "the deleted group \"" + metadata.name() + "\" may still run on the hosts " + awaited
                 + ", so its name is not free; start them, or run `cluster remove ID --lost` for each";
     }
 
     PendingGroupDeletion without(long host, int reported) {
         return new PendingGroupDeletion(
-                row,
+                metadata,
                 awaited.stream().filter(each -> each != host).toList(),
                 voters == 0 || reported == 0 ? Math.max(voters, reported) : Math.min(voters, reported));
     }
@@ -51,11 +51,11 @@ public record PendingGroupDeletion(GroupMetadata row, List<Long> awaited, int vo
      * the deletion may have removed a voter.
      */
     boolean isComplete() {
-        return awaited.size() <= Math.max(0, (voters > 0 ? voters : staying(row.firstMembers())) - 1) / 2;
+        return awaited.size() <= Math.max(0, (voters > 0 ? voters : staying(metadata.firstMembers())) - 1) / 2;
     }
 
     void write(ByteWriter out) {
-        row.write(out);
+        metadata.write(out);
         out.ids(awaited).int32(voters);
     }
 

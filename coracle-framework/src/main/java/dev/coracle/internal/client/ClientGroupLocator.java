@@ -27,7 +27,7 @@ final class ClientGroupLocator extends GroupLeaderHostLocator implements GroupLo
      * The group's metadata, which says where the group runs, and the ID of the cluster whose hosts reported that
      * metadata.
      */
-    private record Place(long rootId, GroupMetadata row) {}
+    private record Place(long rootId, GroupMetadata metadata) {}
 
     private final ExpectedGroupDescriptor expected;
     private final ClientClusterMembershipTracker cluster;
@@ -75,7 +75,7 @@ final class ClientGroupLocator extends GroupLeaderHostLocator implements GroupLo
      */
     boolean precedes(GroupMetadata group) {
         Place known = first;
-        return known != null && known.rootId == cluster.id() && known.row.id() < group.id();
+        return known != null && known.rootId == cluster.id() && known.metadata.id() < group.id();
     }
 
     /**
@@ -92,7 +92,7 @@ final class ClientGroupLocator extends GroupLeaderHostLocator implements GroupLo
         Place known = place;
         long leader = leader();
         return cluster.members().members().stream()
-                .filter(host -> known != null && known.row.replicaOn(host.id()) != null)
+                .filter(host -> known != null && known.metadata.replicaOn(host.id()) != null)
                 .map(host -> new Member(
                         host.id(), host.address(), host.id() == leader ? Member.Role.LEADER : Member.Role.VOTER))
                 .toList();
@@ -111,7 +111,7 @@ final class ClientGroupLocator extends GroupLeaderHostLocator implements GroupLo
             attempt.onReply(LeaderTaskCodec.result(task, VoidResult.DONE, ""), RawNode.NONE);
             return null;
         }
-        return choose(attempt, nowNanos, known.row);
+        return choose(attempt, nowNanos, known.metadata);
     }
 
     @Override
@@ -144,12 +144,12 @@ final class ClientGroupLocator extends GroupLeaderHostLocator implements GroupLo
             @Override
             public void found(long rootId, GroupLocations.Location location) {
                 Place earliest = first;
-                if (precedes(location.row())) {
+                if (precedes(location.metadata())) {
                     absent();
                     return;
                 } else if (earliest != null
                         && earliest.rootId == rootId
-                        && earliest.row.id() != location.row().id()) {
+                        && earliest.metadata.id() != location.metadata().id()) {
                     // Ignore this stale location. The responding host still lists an older group with the same name.
                     return;
                 }
@@ -161,7 +161,7 @@ final class ClientGroupLocator extends GroupLeaderHostLocator implements GroupLo
                 }
                 Place before = place;
                 shards = location.shards();
-                place = new Place(rootId, location.row());
+                place = new Place(rootId, location.metadata());
                 first = earliest != null && earliest.rootId == rootId ? earliest : place;
                 boolean newLeader = location.leaderHost() != 0 && location.leaderHost() != leader();
                 if (newLeader) {

@@ -16,7 +16,7 @@ record ExpectedGroupDescriptor(String name, String type, String kind, String set
     /** Returns a description of how the located group differs from the expected one, or null if it matches. */
     @Nullable
     String conflict(GroupLocations.Location location) {
-        ImmutableGroupProperties traits = location.row().traits();
+        ImmutableGroupProperties traits = location.metadata().traits();
         if (!traits.type().equals(type)) {
             return "has the type \"" + traits.type() + "\", but this client asks for \"" + type
                     + "\". Use the hosts' GroupType";

@@ -166,7 +166,7 @@ final class GroupLocationResolver {
         int hosts = host.list().members().size();
         if (reply.found().stream()
                 .anyMatch(location ->
-                        location.leaderHost() != 0 && location.row().replicas().size() < hosts)) {
+                        location.leaderHost() != 0 && location.metadata().replicas().size() < hosts)) {
             cluster.bindToHosts(host);
         }
         if (host.clusterId() != cluster.id()) {
@@ -174,7 +174,7 @@ final class GroupLocationResolver {
             throw new CompletionException(new IOException(host.address() + ": no leader is known there"));
         }
         Map<String, GroupLocations.Location> found = new HashMap<>();
-        reply.found().forEach(location -> found.put(location.row().name(), location));
+        reply.found().forEach(location -> found.put(location.metadata().name(), location));
         boolean knowsAll = true;
         for (int i = 0; i < names.size(); i++) {
             GroupLocations.Location location = found.get(names.get(i));
@@ -206,7 +206,7 @@ final class GroupLocationResolver {
         for (Member host : asked.list().members()) {
             if (!reply.found().isEmpty()
                     && reply.found().stream()
-                            .allMatch(location -> location.row().replicaOn(host.id()) == null)) {
+                            .allMatch(location -> location.metadata().replicaOn(host.id()) == null)) {
                 suspects.remove(host.address());
                 suspects.add(host.address());
             }

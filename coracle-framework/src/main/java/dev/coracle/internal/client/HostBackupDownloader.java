@@ -320,7 +320,7 @@ public final class HostBackupDownloader {
                 calls.timeout(),
                 () -> calls.callHost(host.clusterId(), host.address(), CallKind.LOCATE, request)
                         .thenApply(RpcClientUtils.decoding(host.address(), GroupLocations::decode))));
-        if (reply.found().stream().noneMatch(found -> found.row().id() == group.id())) {
+        if (reply.found().stream().noneMatch(found -> found.metadata().id() == group.id())) {
             throw new IOException("it was deleted meanwhile");
         }
     }

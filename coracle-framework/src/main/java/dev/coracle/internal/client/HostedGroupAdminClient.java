@@ -42,15 +42,15 @@ import org.jspecify.annotations.Nullable;
 public final class HostedGroupAdminClient {
     /** A group's location, together with the list of hosts at the time of the lookup. */
     private record Located(MembersReply hosts, GroupLocations.Location location) {
-        GroupMetadata row() {
-            return location.row();
+        GroupMetadata metadata() {
+            return location.metadata();
         }
 
         /** Returns the group's replicas on the hosts that are still members of the cluster. */
         List<Member> members() {
             List<Member> members = new ArrayList<>();
             for (Member host : hosts.list().members()) {
-                ReplicaMetadata replica = row().replicaOn(host.id());
+                ReplicaMetadata replica = metadata().replicaOn(host.id());
                 if (replica != null) {
                     Member.Role role = host.id() == location.leaderHost() ? Member.Role.LEADER : Member.Role.VOTER;
                     members.add(new Member(replica.memberId(), host.address(), role));
@@ -63,7 +63,7 @@ public final class HostedGroupAdminClient {
             return members().stream()
                     .filter(member -> ReplicaMetadata.hostOf(member.id()) == host)
                     .findFirst()
-                    .orElseThrow(() -> failure(MemberIds.nameOf(host) + " has no replica of \"" + row().name()
+                    .orElseThrow(() -> failure(MemberIds.nameOf(host) + " has no replica of \"" + metadata().name()
                             + "\"; the hosts that have one are "
                             + members().stream()
                                     .map(member -> ReplicaMetadata.hostOf(member.id()))
@@ -85,7 +85,7 @@ public final class HostedGroupAdminClient {
         return run(
                 name,
                 MemberAdminClient.SNAPSHOT_TIMEOUT,
-                group -> calls.snapshotOfReplica(group.row().clusterId(), group.on(host))
+                group -> calls.snapshotOfReplica(group.metadata().clusterId(), group.on(host))
                         .exceptionally(error -> {
                             throw failure(
                                     RpcClientUtils.isOtherCluster(error)
@@ -126,7 +126,7 @@ public final class HostedGroupAdminClient {
                 calls.timeout(),
                 isExtended::get,
                 () -> locate(name).thenCompose(group -> {
-                    PendingRequestTracker requests = groups.forOperator(group.row());
+                    PendingRequestTracker requests = groups.forOperator(group.metadata());
                     CompletableFuture<VoidResult> done = new CompletableFuture<>();
                     new RetryingRequest<>(
                                     requests.route(),
@@ -137,7 +137,7 @@ public final class HostedGroupAdminClient {
                                             failure -> done.completeExceptionally(requests.exception(new Failure(
                                                     failure.kind(),
                                                     failure.leader(),
-                                                    group.row().namingHosts(failure.text()))))))
+                                                    group.metadata().namingHosts(failure.text()))))))
                             .onAwaitingTasks(() -> isExtended.set(true))
                             .begin();
                     return done.thenApply(any -> null);
@@ -170,11 +170,11 @@ public final class HostedGroupAdminClient {
         Duration limit = Collections.min(List.of(timeout, PendingRequestTracker.MAX_TIMEOUT));
         long deadlineNanos = innerDeadline(limit);
         return run(name, limit, group -> {
-            PendingRequestTracker requests = groups.forOperator(group.row());
+            PendingRequestTracker requests = groups.forOperator(group.metadata());
             CompletableFuture<Verification> result = new CompletableFuture<>();
-            new ClusterStateVerifier(requests, caller, null, group.row().clusterId(), deadlineNanos)
+            new ClusterStateVerifier(requests, caller, null, group.metadata().clusterId(), deadlineNanos)
                     .run(group.members(), completing(result, requests));
-            return result.thenApply(found -> byHosts(found, group.row()));
+            return result.thenApply(found -> byHosts(found, group.metadata()));
         });
     }
 
@@ -186,7 +186,7 @@ public final class HostedGroupAdminClient {
                             LeaderTask<A> task, Function<A, T> result) {
                         long deadlineNanos = innerDeadline(calls.timeout());
                         return run(name, calls.timeout(), group -> {
-                            PendingRequestTracker requests = groups.forOperator(group.row());
+                            PendingRequestTracker requests = groups.forOperator(group.metadata());
                             CompletableFuture<A> answer = new CompletableFuture<>();
                             new RetryingRequest<>(
                                             requests.route(),

@@ -58,8 +58,8 @@ final class OldReplicaShutdownWaiter {
                 .forEach(restorePlan -> replacing.put(restorePlan.group(), restorePlan));
         for (GroupLocations.Location old : locate(List.copyOf(replacing.keySet()))) {
             GroupRestorePlan restorePlan =
-                    Objects.requireNonNull(replacing.get(old.row().name()));
-            old.row().hosts().stream()
+                    Objects.requireNonNull(replacing.get(old.metadata().name()));
+            old.metadata().hosts().stream()
                     .filter(host -> host != restorePlan.host() && answers.test(host))
                     .forEach(host -> byHost.computeIfAbsent(host, absent -> new ArrayList<>())
                             .add(restorePlan));

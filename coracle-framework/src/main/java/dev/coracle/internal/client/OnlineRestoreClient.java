@@ -87,7 +87,7 @@ public final class OnlineRestoreClient {
                 .orElseThrow(() -> new IOException("there is no group \"" + group
                         + "\"; the name of a shard ends with its number, as in carts/0"));
         return new GroupDeclaration(
-                GroupNames.setOf(group), found.shards(), found.row().traits(), 0);
+                GroupNames.setOf(group), found.shards(), found.metadata().traits(), 0);
     }
 
     /**

@@ -141,7 +141,7 @@ public final class HostDirectoryReader {
     }
 
     /** Returns the metadata of a group, which must be one of the {@link #groups} in this directory. */
-    public GroupMetadata row(String group) {
+    public GroupMetadata metadata(String group) {
         GroupMetadata metadata = catalogue().group(group);
         if (metadata == null) {
             throw new IllegalArgumentException(noSuchGroup(group));
@@ -151,7 +151,7 @@ public final class HostDirectoryReader {
 
     /** Returns this host's replica of one of the {@link #groups}. */
     public ReplicaMetadata replica(String group) {
-        ReplicaMetadata replica = row(group).replicaOn(file.id());
+        ReplicaMetadata replica = metadata(group).replicaOn(file.id());
         if (replica == null) {
             throw new IllegalArgumentException(noSuchGroup(group));
         }
@@ -177,7 +177,7 @@ public final class HostDirectoryReader {
 
     /** Returns a one-line summary of one of the {@link #groups}. */
     public String describe(String group) {
-        String text = "type " + row(group).traits().type() + ", in " + directory.relativize(directoryOf(group));
+        String text = "type " + metadata(group).traits().type() + ", in " + directory.relativize(directoryOf(group));
         try {
             ReadOnlyGroupLog log = contents.log(replica(group).key());
             return text + ", term " + log.hardState().term() + ", snapshot "

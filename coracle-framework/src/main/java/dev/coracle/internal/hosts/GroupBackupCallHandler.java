@@ -85,7 +85,7 @@ record GroupBackupCallHandler(
     }
 
     private void sendGroup(ByteReader in, Responder responder) throws MalformedException {
-        ReplicaLifecycleManager lifecycle = replicas.slot(in.text("group"));
+        ReplicaLifecycleManager lifecycle = replicas.lifecycle(in.text("group"));
         RaftMemberComponents<?, ?, ?> replica = lifecycle == null ? null : lifecycle.serving();
         sender.handle(replica == null ? null : replica.backups(), in, responder);
     }

@@ -83,7 +83,7 @@ final class ReplicaManagementRpcHandler {
         // that was created at run time may have been deleted and recreated, so it needs a linearizable read.
         if (node == null
                 || (found.size() == names.size()
-                        && found.stream().noneMatch(each -> each.row().created()))) {
+                        && found.stream().noneMatch(each -> each.metadata().created()))) {
             responder.answer(new GroupLocations(found, false).encode());
             return;
         }
@@ -106,9 +106,9 @@ final class ReplicaManagementRpcHandler {
     /** Returns whether this host has declared a group that the cluster's catalogue of groups has not recorded yet. */
     private boolean awaitsRecord(String name) {
         GroupCatalogueState state = catalogue.get();
-        ReplicaLifecycleManager lifecycle = replicas.slot(name);
+        ReplicaLifecycleManager lifecycle = replicas.lifecycle(name);
         return lifecycle != null
-                && lifecycle.row() == null
+                && lifecycle.metadata() == null
                 && state.group(name) == null
                 && !state.deletions().declared().contains(GroupNames.setOf(name));
     }
@@ -127,7 +127,7 @@ final class ReplicaManagementRpcHandler {
     }
 
     private long leaderHost(String group) {
-        ReplicaLifecycleManager lifecycle = replicas.slot(group);
+        ReplicaLifecycleManager lifecycle = replicas.lifecycle(group);
         RaftMemberComponents<?, ?, ?> running = lifecycle == null ? null : lifecycle.running();
         return running == null ? 0 : ReplicaMetadata.hostOf(running.node().leader());
     }
@@ -143,7 +143,7 @@ final class ReplicaManagementRpcHandler {
     }
 
     private void restart(ByteReader request, Responder responder) throws MalformedException {
-        ReplicaLifecycleManager lifecycle = replicas.slot(request.text("group"));
+        ReplicaLifecycleManager lifecycle = replicas.lifecycle(request.text("group"));
         if (!ReceiverIdCheck.accepts(request, root.id(), responder)) {
             return;
         }

@@ -306,7 +306,7 @@ public final class RunningHost {
      * Returns whether a declared group is still waiting to be created, because too few other hosts know its group type.
      */
     public boolean awaitsOtherHosts(ReplicaLifecycleManager lifecycle) {
-        return lifecycle.row() == null && placement.declarers().othersLack(lifecycle.type());
+        return lifecycle.metadata() == null && placement.declarers().othersLack(lifecycle.type());
     }
 
     public CompletableFuture<PlacementStatus> placement() {

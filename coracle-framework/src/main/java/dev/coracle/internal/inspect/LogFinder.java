@@ -73,7 +73,7 @@ public record LogFinder(Disk disk, @Nullable String group) {
             action.on(new InspectedLog(host.root(), host.file(), ApplicationKindCompatibility.HOST, host, null));
         } else if (host.groups().contains(group)) {
             action.on(new InspectedLog(
-                    host.log(group), host.file(), host.row(group).traits().kind(), host, group));
+                    host.log(group), host.file(), host.metadata(group).traits().kind(), host, group));
         } else {
             notes.accept("not a log: " + host.noSuchGroup(group));
             return WalVerdict.NO_LOG.exitStatus();

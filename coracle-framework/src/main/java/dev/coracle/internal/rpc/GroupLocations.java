@@ -26,7 +26,7 @@ public record GroupLocations(List<Location> found, boolean complete) {
      * @param leaderHost the ID of the leader's host, or 0 if the responding host knows no leader
      * @param shards the number of shards in the group's shard set, or 0 if the group is not a shard
      */
-    public record Location(GroupMetadata row, long leaderHost, int shards) {}
+    public record Location(GroupMetadata metadata, long leaderHost, int shards) {}
 
     public static byte[] request(List<String> names) {
         ByteWriter out = new ByteWriter().int32(names.size());
@@ -48,7 +48,7 @@ public record GroupLocations(List<Location> found, boolean complete) {
         ByteWriter out = new ByteWriter().bool(complete).int32(found.size());
         for (Location location : found) {
             ByteWriter entry = new ByteWriter().int64(location.leaderHost).int32(location.shards);
-            location.row.forClients().write(entry);
+            location.metadata.forClients().write(entry);
             out.bytes(entry.toByteArray());
         }
         return out.toByteArray();

@@ -70,10 +70,10 @@ final class GroupMetadataBenchmark {
     private double time() {
         long beginNanos = System.nanoTime();
         for (int i = 0; i < CYCLES; i++) {
-            GroupMetadata row = create();
-            apply(new GroupCatalogueCommand.Delete(row.name(), row.id(), true));
-            apply(new GroupCatalogueCommand.Dropped(row.hosts().stream()
-                    .map(host -> new GroupCatalogueCommand.Dropped.Stop(row.name(), row.id(), host, 3))
+            GroupMetadata metadata = create();
+            apply(new GroupCatalogueCommand.Delete(metadata.name(), metadata.id(), true));
+            apply(new GroupCatalogueCommand.Dropped(metadata.hosts().stream()
+                    .map(host -> new GroupCatalogueCommand.Dropped.Stop(metadata.name(), metadata.id(), host, 3))
                     .toList()));
         }
         return (System.nanoTime() - beginNanos) / 1e3 / CYCLES;

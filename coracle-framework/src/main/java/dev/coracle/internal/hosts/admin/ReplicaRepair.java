@@ -45,7 +45,7 @@ public final class ReplicaRepair {
             GroupMetadata metadata = state.group(group);
             ReplicaMetadata replica = metadata == null ? null : metadata.replicaOn(host);
             LeaderRequestRouter route = metadata == null ? null : replicas.routeTo(metadata);
-            ReplicaLifecycleManager lifecycle = replicas.slot(group);
+            ReplicaLifecycleManager lifecycle = replicas.lifecycle(group);
             if (metadata == null || replica == null || route == null || lifecycle == null) {
                 reply.failed(ReplyCallbackFactory.refused(MemberIds.nameOf(host) + " has no replica of that group"));
                 return;

@@ -226,7 +226,7 @@ public final class RestoredLogReceiver {
     private void await(String group, long clusterId, Reply<VoidResult> reply) {
         updater.catchUp(updater.timing().requestDeadlineNanos(), ReplyCallbackFactory.onDone(reply, state -> {
             GroupMetadata metadata = state.group(group);
-            ReplicaLifecycleManager lifecycle = replicas.slot(group);
+            ReplicaLifecycleManager lifecycle = replicas.lifecycle(group);
             if (metadata == null || lifecycle == null || metadata.clusterId() != clusterId) {
                 reply.failed(ReplyCallbackFactory.refused("it has been deleted or replaced again"));
                 return;

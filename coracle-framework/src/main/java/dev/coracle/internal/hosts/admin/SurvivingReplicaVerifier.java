@@ -66,9 +66,9 @@ public final class SurvivingReplicaVerifier {
      * If the verification takes longer, it continues in the background, and the next request uses its result.
      */
     public CompletableFuture<ReplicaRecoveryInfo> factsOf(String group, long waitNanos) {
-        ReplicaLifecycleManager lifecycle = replicas.slot(group);
+        ReplicaLifecycleManager lifecycle = replicas.lifecycle(group);
         ReplicaRecoveryInfo facts = lifecycle == null ? ReplicaRecoveryInfo.NONE : lifecycle.facts();
-        GroupMetadata metadata = lifecycle == null ? null : lifecycle.row();
+        GroupMetadata metadata = lifecycle == null ? null : lifecycle.metadata();
         ReplicaMetadata replica = metadata == null ? null : metadata.replicaOn(host);
         if (lifecycle == null || replica == null || facts.mayBeDamaged()) {
             return CompletableFuture.completedFuture(facts);

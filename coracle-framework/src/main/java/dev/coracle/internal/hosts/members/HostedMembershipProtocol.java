@@ -57,11 +57,11 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
         this.route = route;
         this.promotion = promotion;
         this.worker = worker;
-        planExecutor = new MembershipPlanExecutor(this::row, reports, worker, timing);
+        planExecutor = new MembershipPlanExecutor(this::metadata, reports, worker, timing);
         takeover = new PreferredLeaderTakeover(route, worker, timing);
     }
 
-    public GroupMetadata row() {
+    public GroupMetadata metadata() {
         return group;
     }
 

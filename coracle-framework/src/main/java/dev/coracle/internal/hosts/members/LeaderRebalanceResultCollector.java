@@ -47,7 +47,7 @@ public final class LeaderRebalanceResultCollector {
                     deadlineNanos,
                     ReplyCallbackFactory.of(
                             hasMoved -> end(hasMoved ? 1 : 0, null),
-                            failure -> end(0, "\"" + group.row().name() + "\": " + failure.text())));
+                            failure -> end(0, "\"" + group.metadata().name() + "\": " + failure.text())));
         }
     }
 

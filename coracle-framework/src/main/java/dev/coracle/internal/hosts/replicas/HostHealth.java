@@ -213,7 +213,7 @@ public final class HostHealth implements HostedGroupsStatus {
             return state.hosts().contains(host) && !placement.declarers().othersLack(group.type());
         }
         ReplicaMetadata replica = metadata.replicaOn(host);
-        ReplicaLifecycleManager lifecycle = replicas.slot(group.name());
+        ReplicaLifecycleManager lifecycle = replicas.lifecycle(group.name());
         if (replica == null || lifecycle == null || lifecycle.isIdleByChoice()) {
             return false;
         }

@@ -12,16 +12,16 @@ import org.jspecify.annotations.Nullable;
  * Provides the route to one group's leader, and the callback dispatcher, for requests that the application makes on a
  * host. The host need not have a replica of that group.
  */
-record HostRequestRouteProvider(LeaderRequestRouter route, ReplicaLifecycleManager slot, DeferredRaftNodeReference host)
+record HostRequestRouteProvider(LeaderRequestRouter route, ReplicaLifecycleManager lifecycle, DeferredRaftNodeReference host)
         implements RequestEntryPoint {
     @Override
     public <T extends @Nullable Object> RequestPromise<T> newPromise() {
-        return slot.threads().callbacks().newPromise();
+        return lifecycle.threads().callbacks().newPromise();
     }
 
     @Override
     public @Nullable Member leader(long id) {
-        RaftMemberComponents<?, ?, ?> local = slot.running();
+        RaftMemberComponents<?, ?, ?> local = lifecycle.running();
         return local == null ? null : local.view().leader(id);
     }
 

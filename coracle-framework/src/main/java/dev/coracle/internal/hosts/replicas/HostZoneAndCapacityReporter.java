@@ -55,7 +55,7 @@ public record HostZoneAndCapacityReporter(
         Set<Long> stopped = new HashSet<>();
         Set<Long> awaitingTasks = new HashSet<>();
         for (ReplicaLifecycleManager lifecycle : own) {
-            GroupMetadata group = lifecycle.row();
+            GroupMetadata group = lifecycle.metadata();
             if (group != null && lifecycle.leads()) {
                 leading.add(group.id());
             } else if (group != null && lifecycle.status().whyStopped() != null) {
@@ -101,7 +101,7 @@ public record HostZoneAndCapacityReporter(
         record Candidate(RaftMemberComponents<?, ?, ?> engine, long logBytes) {}
         List<Candidate> candidates = new ArrayList<>();
         for (ReplicaLifecycleManager lifecycle : slots.get()) {
-            GroupMetadata group = lifecycle.row();
+            GroupMetadata group = lifecycle.metadata();
             RaftMemberComponents<?, ?, ?> engine = lifecycle.running();
             if (group != null
                     && group.assignment() != null
@@ -166,7 +166,7 @@ public record HostZoneAndCapacityReporter(
         record Stored(long group, boolean onHeap, long snapshotBytes, long logBytes) {}
         List<Stored> all = new ArrayList<>();
         for (ReplicaLifecycleManager lifecycle : own) {
-            GroupMetadata metadata = lifecycle.row();
+            GroupMetadata metadata = lifecycle.metadata();
             RaftMemberComponents<?, ?, ?> engine = lifecycle.running();
             if (metadata != null && engine != null) {
                 ReplicaSizeTracker sizeTracker = engine.replica().footprint();

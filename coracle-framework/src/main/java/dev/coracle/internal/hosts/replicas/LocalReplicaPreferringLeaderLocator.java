@@ -55,7 +55,7 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
     @Override
     public @Nullable RequestDestination locate(RetryingRequest<?> attempt, long nowNanos) {
         RaftMemberComponents<?, ?, ?> local = lifecycle.serving();
-        GroupMetadata group = lifecycle.row();
+        GroupMetadata group = lifecycle.metadata();
         LeaderTask<?> task = attempt.task();
         if (lifecycle.isDeleted()) {
             attempt.giveUp(ReplyCallbackFactory.refused(lifecycle.status().whyNotRunning()));

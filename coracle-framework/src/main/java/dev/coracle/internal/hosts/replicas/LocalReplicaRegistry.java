@@ -186,11 +186,11 @@ public final class LocalReplicaRegistry {
     private void reportDrops(DeletedGroupRecords deletions, Map<Long, CompletableFuture<List<Long>>> downs) {
         Set<Long> awaited = new HashSet<>();
         for (PendingGroupDeletion deletion : deletions.pending().values()) {
-            long id = deletion.row().id();
+            long id = deletion.metadata().id();
             if (deletion.awaited().contains(root.id()) && awaited.add(id) && reported.add(id)) {
                 var unused = downs.getOrDefault(id, CompletableFuture.completedFuture(List.of()))
                         .thenAccept(voters -> reports.accept(
-                                new Dropped.Stop(deletion.row().name(), id, root.id(), deletion.staying(voters))));
+                                new Dropped.Stop(deletion.metadata().name(), id, root.id(), deletion.staying(voters))));
             }
         }
         reported.retainAll(awaited);
@@ -202,7 +202,7 @@ public final class LocalReplicaRegistry {
      */
     public @Nullable LeaderRequestRouter routeTo(GroupMetadata group) {
         ReplicaLifecycleManager lifecycle = lifecycles.get(group.name());
-        GroupMetadata metadata = lifecycle == null ? null : lifecycle.row();
+        GroupMetadata metadata = lifecycle == null ? null : lifecycle.metadata();
         return lifecycle == null || metadata == null || metadata.id() != group.id()
                 ? null
                 : lifecycle.clients().route(() -> factory.newRoute(lifecycle, root));
@@ -221,7 +221,7 @@ public final class LocalReplicaRegistry {
      * Returns the object that manages this host's replica of a group, or null if the group is neither declared nor in
      * the cluster's catalogue of groups.
      */
-    public @Nullable ReplicaLifecycleManager slot(String name) {
+    public @Nullable ReplicaLifecycleManager lifecycle(String name) {
         return lifecycles.get(name);
     }
 
@@ -229,9 +229,9 @@ public final class LocalReplicaRegistry {
      * Returns the object that manages this host's replica of a group, or null if the name no longer belongs to the
      * group with the given ID.
      */
-    public @Nullable ReplicaLifecycleManager slot(String name, long id) {
+    public @Nullable ReplicaLifecycleManager lifecycle(String name, long id) {
         ReplicaLifecycleManager lifecycle = lifecycles.get(name);
-        GroupMetadata group = lifecycle == null ? null : lifecycle.row();
+        GroupMetadata group = lifecycle == null ? null : lifecycle.metadata();
         return group != null && group.id() == id ? lifecycle : null;
     }
 
@@ -279,9 +279,9 @@ public final class LocalReplicaRegistry {
      * replica is not running, or if it is a follower that is being moved between hosts.
      */
     public @Nullable ConsistentBackupSource cutSource(String name, long id) {
-        ReplicaLifecycleManager lifecycle = id == 0 ? slot(name) : slot(name, id);
+        ReplicaLifecycleManager lifecycle = id == 0 ? lifecycle(name) : lifecycle(name, id);
         RaftMemberComponents<?, ?, ?> engine = lifecycle == null ? null : lifecycle.serving();
-        GroupMetadata group = lifecycle == null ? null : lifecycle.row();
+        GroupMetadata group = lifecycle == null ? null : lifecycle.metadata();
         ReplicaMetadata replica = group == null ? null : group.replicaOn(root.id());
         return engine == null
                         || replica == null

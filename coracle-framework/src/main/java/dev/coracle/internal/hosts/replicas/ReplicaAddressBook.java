@@ -9,7 +9,7 @@ import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /** Resolves the members of a hosted group to the addresses of their hosts. */
-record ReplicaAddressBook(GroupAddressBook hosts, GroupMetadata row) implements GroupAddressBook {
+record ReplicaAddressBook(GroupAddressBook hosts, GroupMetadata metadata) implements GroupAddressBook {
     @Override
     public String ownAddress() {
         return hosts.ownAddress();
@@ -23,7 +23,7 @@ record ReplicaAddressBook(GroupAddressBook hosts, GroupMetadata row) implements 
     @Override
     public SortedMap<Long, String> recorded() {
         SortedMap<Long, String> addresses = MemberIds.byId();
-        for (ReplicaMetadata replica : row.replicas()) {
+        for (ReplicaMetadata replica : metadata.replicas()) {
             addresses.put(replica.memberId(), Objects.requireNonNullElse(addressOf(replica.memberId()), ""));
         }
         return addresses;

@@ -570,7 +570,7 @@ public final class ReplicaLifecycleManager {
                 : Objects.requireNonNull(plan).type().name();
     }
 
-    public @Nullable GroupMetadata row() {
+    public @Nullable GroupMetadata metadata() {
         return group;
     }
 

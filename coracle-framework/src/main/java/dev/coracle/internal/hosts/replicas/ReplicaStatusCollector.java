@@ -93,7 +93,7 @@ public final class ReplicaStatusCollector {
         List<String> warnings = new ArrayList<>(replica.warnings());
         warnings.removeAll(engine.context().identityWarnings());
         warnings.removeAll(engine.context().certificateWarnings());
-        warnings.replaceAll(Objects.requireNonNull(lifecycle.row())::namingHosts);
+        warnings.replaceAll(Objects.requireNonNull(lifecycle.metadata())::namingHosts);
         String unreadyReason = ReplicaMetadata.namingHosts(replica.activity().unreadyReason());
         Vitals vitals = replica.activity().vitals();
         EffectsStatus effects = engine.effects().status();
@@ -173,7 +173,7 @@ public final class ReplicaStatusCollector {
     private static ReplicaReport report(
             ReplicaLifecycleManager lifecycle, GroupStatus status, List<Long> voters, List<Long> silentHosts) {
         HostStorage.Extent log = lifecycle.storedLog();
-        GroupMetadata group = lifecycle.row();
+        GroupMetadata group = lifecycle.metadata();
         long commit = Math.max(log.commit(), status.commit());
         boolean hasData = group != null && commit > group.firstMembers().size();
         return new ReplicaReport(
@@ -189,7 +189,7 @@ public final class ReplicaStatusCollector {
     }
 
     private static long clusterId(ReplicaLifecycleManager lifecycle) {
-        GroupMetadata group = lifecycle.row();
+        GroupMetadata group = lifecycle.metadata();
         return group == null ? 0 : group.clusterId();
     }
 

@@ -56,7 +56,7 @@ public final class LeaderBalancer {
                         .toList()
                 : List.of();
         List<HostedMembershipProtocol> own = protocols.stream()
-                .filter(group -> group.row().assignment() == null || group.leads())
+                .filter(group -> group.metadata().assignment() == null || group.leads())
                 .toList();
         if (own.isEmpty() && others.isEmpty() && !catalogue.state().groups().isEmpty()) {
             reply.failed(ReplyCallbackFactory.refused(MemberIds.nameOf(host) + " runs no replica; ask a voting host"));
@@ -74,7 +74,7 @@ public final class LeaderBalancer {
      */
     public void balanceOwn(long deadlineNanos, Reply<Integer> reply) {
         List<HostedMembershipProtocol> own = protocols.stream()
-                .filter(group -> group.row().assignment() != null && group.leads())
+                .filter(group -> group.metadata().assignment() != null && group.leads())
                 .toList();
         new LeaderRebalanceResultCollector(own.size(), reply).balance(own, deadlineNanos);
     }

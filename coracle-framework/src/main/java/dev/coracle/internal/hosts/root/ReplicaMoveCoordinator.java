@@ -235,7 +235,7 @@ public final class ReplicaMoveCoordinator {
                 .flatMap(deletion -> deletion.awaited().stream()
                         .filter(host -> !members.contains(host))
                         .map(host -> new Dropped.Stop(
-                                deletion.row().name(), deletion.row().id(), host, 0)))
+                                deletion.metadata().name(), deletion.metadata().id(), host, 0)))
                 .toList();
     }
 
