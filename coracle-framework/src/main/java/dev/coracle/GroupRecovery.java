@@ -23,7 +23,7 @@ public record GroupRecovery(String group, long survivor, long lastIndex, List<Lo
 
     /** Returns a human-readable text that says which replica survives and which commands may be lost. */
     public String text() {
-        return "\"" + group + "\" continues from its replica on " + MemberIds.nameOf(survivor)
+        return "\"" + group + "\" continues from its replica on " + MemberIds.hostNameOf(survivor)
                 + ", whose log ends at entry " + lastIndex
                 + ". Later commands are lost, even acknowledged ones: only the replicas on the hosts " + lost
                 + (silent.isEmpty() ? "" : " and on the unreachable hosts " + silent) + " can have them";

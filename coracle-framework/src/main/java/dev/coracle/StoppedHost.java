@@ -174,7 +174,7 @@ public final class StoppedHost implements AutoCloseable {
             if (directory.member().state() == ClusterIdentityFile.State.LEFT) {
                 throw new StartException(
                         StartException.Kind.REFUSED,
-                        MemberIds.nameOf(file.id()) + " in " + path
+                        MemberIds.hostNameOf(file.id()) + " in " + path
                                 + " left its cluster or was removed from it, and lacks later writes. Use another survivor");
             }
             StoppedHost host = new StoppedHost(world, directory, HostDirectoryReader.read(world.disk(), path));
@@ -383,7 +383,7 @@ public final class StoppedHost implements AutoCloseable {
                 }
             } catch (StorageException e) {
                 damage.append(". On ")
-                        .append(MemberIds.nameOf(host.id()))
+                        .append(MemberIds.hostNameOf(host.id()))
                         .append(": ")
                         .append(e.getMessage());
             }

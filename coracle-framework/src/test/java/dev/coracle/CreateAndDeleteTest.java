@@ -166,7 +166,7 @@ class CreateAndDeleteTest {
         RaftHost host = hosts.get(1);
 
         assertThatThrownBy(() -> host.create("t", TENANT).join())
-                .hasMessageContaining("too few hosts can take \"t\": node 3 has no type \"sum\"");
+                .hasMessageContaining("too few hosts can take \"t\": host 3 has no type \"sum\"");
         assertThatThrownBy(() -> client.create("t", "other").join())
                 .hasMessageContaining("Register it with RaftHostBuilder.type");
         assertThatThrownBy(() -> host.create("t/1", TENANT)).hasMessageStartingWith("name: \"t/1\" must have");

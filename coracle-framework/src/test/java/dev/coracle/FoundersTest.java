@@ -152,7 +152,7 @@ class FoundersTest {
             assertThat(events)
                     .extracting(ILoggingEvent::getFormattedMessage)
                     .noneMatch(line -> line.contains("bootstrap listener"))
-                    .noneMatch(line -> line.contains("node " + Long.MAX_VALUE));
+                    .noneMatch(line -> line.contains("member " + Long.MAX_VALUE));
             Await.until("the first attempt is garbage", () -> {
                 System.gc();
                 return waits.get(0).refersTo(null) && waits.get(1).refersTo(null);

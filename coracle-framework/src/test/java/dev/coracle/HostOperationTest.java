@@ -325,7 +325,7 @@ class HostOperationTest {
             client.transferLeadership("sums/1", 3).join();
             assertThatThrownBy(() -> client.snapshot("audit", 2).join()).hasMessageContaining("is not running");
             assertThatThrownBy(() -> client.restart("audits", 2).join()).hasMessageContaining("there is no group");
-            assertThatThrownBy(() -> client.restart("audit", 9).join()).hasMessageContaining("node 9 has no replica");
+            assertThatThrownBy(() -> client.restart("audit", 9).join()).hasMessageContaining("host 9 has no replica");
             client.restart("audit", 1).join();
             client.restart("audit", 2).join();
             assertThat(client.client("audit", SUM).query(0L).join()).isEqualTo(1);
@@ -359,7 +359,7 @@ class HostOperationTest {
                 "the leader names the group",
                 () -> MemberReport.problems(hosts.get(1).reports().join()).stream()
                         .anyMatch(problem ->
-                                problem.contains("node 3 is a learner now") && problem.contains("yet: audit.")));
+                                problem.contains("host 3 is a learner now") && problem.contains("yet: audit.")));
 
         try (HostClient client = client()) {
             assertThatThrownBy(() -> client.removeLost(2).join()).hasMessageContaining("it is not lost");
@@ -380,7 +380,7 @@ class HostOperationTest {
         hosts.get(1).close();
         RaftHost first = hosts.start(1, groups(hosts.first(1)).group("reviews", REVIEW));
         awaitReady(1);
-        awaitWarning(1, "it is missing on node 2, node 3");
+        awaitWarning(1, "it is missing on host 2, host 3");
         assertThat(hosts.get(2).groups()).doesNotContainKey("reviews");
         Raft<Long, Long, Hosts.Sum> pending =
                 first.pendingReplica("reviews", REVIEW).orElseThrow();

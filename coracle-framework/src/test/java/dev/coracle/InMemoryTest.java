@@ -65,7 +65,7 @@ class InMemoryTest {
                 .isInstanceOfSatisfying(
                         StartException.class,
                         refusal -> assertThat(refusal.kind()).isEqualTo(StartException.Kind.IDENTITY))
-                .hasMessageContaining("node 3");
+                .hasMessageContaining("member 3");
         Raft<String, Long, Journal> again = cluster.start(
                 "c",
                 builder -> builder.raftAddress(members.get(2).address())

@@ -151,7 +151,7 @@ class InspectorTest {
 
         assertThat(status).isZero();
         assertThat(text)
-                .contains("Node        | id 1 of cluster \"default\", member, at " + address + "\n")
+                .contains("Member      | id 1 of cluster \"default\", member, at " + address + "\n")
                 .containsPattern("HardState   \\| term \\d+, vote 1, commit \\d+\n")
                 .contains("ConfState   | voters [1@" + address + "], learners []\n")
                 .contains("Snapshot    | none\n")
@@ -176,7 +176,7 @@ class InspectorTest {
                 .contains("ConfState   | voters [1 2 7], learners []\n")
                 .contains("Snapshot    | index 2, term 1, voters [1 2], learners []\n")
                 .contains("Last index  | 5, term 1\n")
-                .doesNotContain("Node");
+                .doesNotContain("Member");
     }
 
     @Test

@@ -54,8 +54,8 @@ class LogLinesTest {
             List<Member> listed = Cluster.listed(3);
             cluster.startListed(listed);
             Await.untilAsserted(
-                    () -> assertThat(messages()).containsOnlyOnce("node 2 is ready: the cluster has 3 members"));
-            String summary = "is starting as node 2 at " + listed.get(1).address()
+                    () -> assertThat(messages()).containsOnlyOnce("member 2 is ready: the cluster has 3 members"));
+            String summary = "is starting as member 2 at " + listed.get(1).address()
                     + ": cluster \"default\", 3 members, TLS off, data in ";
             assertThat(messages())
                     .anyMatch(text -> text.startsWith("Coracle ") && text.contains(summary))
@@ -79,8 +79,8 @@ class LogLinesTest {
         }
         assertThat(List.copyOf(heard.list))
                 .extracting(ILoggingEvent::getFormattedMessage)
-                .filteredOn(text -> text.startsWith("node 3: members: "))
-                .containsExactly("node 3: members: 1, 2, 3", "node 3: members: 1, 2, 3");
+                .filteredOn(text -> text.startsWith("member 3: members: "))
+                .containsExactly("member 3: members: 1, 2, 3", "member 3: members: 1, 2, 3");
     }
 
     @Test
@@ -104,7 +104,7 @@ class LogLinesTest {
                 .toList();
         assertThat(lines)
                 .extracting(ILoggingEvent::getFormattedMessage)
-                .contains("node 1: members: 1, 2, 3")
+                .contains("member 1: members: 1, 2, 3")
                 .noneMatch(text -> text.contains("ConfState"));
         assertThat(lines)
                 .filteredOn(event -> event.getLevel().isGreaterOrEqual(Level.WARN))

@@ -152,7 +152,7 @@ class PlacementTest {
         assertThatThrownBy(() -> client.move("sums", 1, 4).join()).hasMessageContaining("no such group");
         assertThatThrownBy(() -> client.move("sums/0", 1, 2).join()).hasMessageContaining("[1, 2, 3]");
         assertThatThrownBy(() -> client.move("sums/0", 1, 9).join())
-                .hasMessageContaining("node 9 is not one of the voting hosts");
+                .hasMessageContaining("host 9 is not one of the voting hosts");
 
         client.move("sums/0", 1, 4).join();
         until(
@@ -196,7 +196,8 @@ class PlacementTest {
         addToAll(client.shards("sums", SUM), 1);
 
         hosts.get(3).close();
-        assertThat(client.canStop(3).join().toString()).contains("\"" + silent + "\" may have its last copy on node 3");
+        assertThat(client.canStop(3).join().toString())
+                .contains("\"" + silent + "\" may have its last copy on member 3");
 
         hosts.get(2).close();
         until(
@@ -230,7 +231,7 @@ class PlacementTest {
                             .join());
         }
 
-        assertThatThrownBy(removal::join).hasMessageContaining("has promoted node 3 meanwhile");
+        assertThatThrownBy(removal::join).hasMessageContaining("has promoted host 3 meanwhile");
         assertThat(client.members().join()).noneMatch(member -> member.role() == Member.Role.LEARNER);
     }
 
@@ -248,7 +249,7 @@ class PlacementTest {
         assertThat(hosts.get(1).client("late", late).propose(5L).join()).isEqualTo(5);
         until("the upgrade may go on", () -> client.canStop(3).join().allowsRestart());
         assertThat(client.verify("late", PATIENCE).join().problems())
-                .containsExactly("node 3 cannot be compared: its replica is not running at its address");
+                .containsExactly("member 3 cannot be compared: its replica is not running at its address");
 
         hosts.get(1).close();
         until(

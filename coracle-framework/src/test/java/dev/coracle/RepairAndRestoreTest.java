@@ -125,7 +125,7 @@ class RepairAndRestoreTest {
         Raft<?, ?, ?> fresh = hosts.get(2).replica("g").orElseThrow();
         fresh.close();
         assertThatThrownBy(() -> client.transferLeadership("g", 2).join())
-                .hasMessageContaining("node 2")
+                .hasMessageContaining("member 2")
                 .hasMessageNotContaining(Long.toString(fresh.id()));
     }
 
@@ -183,7 +183,7 @@ class RepairAndRestoreTest {
         }
 
         assertThatThrownBy(() -> client.recover("g").join())
-                .hasMessageContaining("on node 3, is damaged too")
+                .hasMessageContaining("on host 3, is damaged too")
                 .hasMessageNotContaining("empty directory");
 
         flipBit(3);

@@ -321,7 +321,8 @@ class SingleHostTest {
 
         assertThat(heard.list)
                 .extracting(ILoggingEvent::getFormattedMessage)
-                .contains("node 1 stops: it was closed", "shards \"carts\": created with the type \"sum\" as declared")
+                .contains(
+                        "member 1 stops: it was closed", "shards \"carts\": created with the type \"sum\" as declared")
                 .hasSizeLessThan(32);
     }
 }

@@ -274,7 +274,7 @@ class StoppedMemberTest {
                 .hasMessageContaining("holds no member");
         assertThat(root.resolve("nowhere")).doesNotExist();
         Raft<String, Long, Journal> first = cluster.start("a");
-        assertThatThrownBy(() -> recover("a")).hasMessageContaining("in use by another node");
+        assertThatThrownBy(() -> recover("a")).hasMessageContaining("in use by another member");
         cluster.start("b", builder -> builder.join(first.raftAddress())).leave().join();
         assertThatThrownBy(() -> recover("b")).hasMessageContaining("left its cluster");
         cluster.stop("a");

@@ -55,7 +55,7 @@ class VerificationTest {
             machines.get(1).raft.read(state -> state.lines).join().clear();
             Verification leaked = client.verify(TIMEOUT).join();
             assertThat(leaked.problems())
-                    .containsExactly("node 2 differs at index " + leaked.index() + " from the majority");
+                    .containsExactly("member 2 differs at index " + leaked.index() + " from the majority");
         }
 
         first.propose("random").join();
@@ -63,7 +63,7 @@ class VerificationTest {
         Verification random = machines.get(2).raft.verify(TIMEOUT).join();
         assertThat(random.differing()).containsExactly(1L, 3L);
         assertThat(random.problems().get(0)).endsWith("no majority agrees on a state");
-        assertThat(random.problems().get(2)).startsWith("node 2 cannot be compared: it does not answer");
+        assertThat(random.problems().get(2)).startsWith("member 2 cannot be compared: it does not answer");
     }
 
     @Test
@@ -93,8 +93,8 @@ class VerificationTest {
 
         assertThat(first.verify(TIMEOUT).join().problems())
                 .containsExactly(
-                        "node 1 cannot be compared: pinning its snapshot threw java.lang.UnsupportedOperationException: not yet",
-                        "node 2 cannot be compared: writing its snapshot threw java.lang.StackOverflowError");
+                        "member 1 cannot be compared: pinning its snapshot threw java.lang.UnsupportedOperationException: not yet",
+                        "member 2 cannot be compared: writing its snapshot threw java.lang.StackOverflowError");
     }
 
     @Test

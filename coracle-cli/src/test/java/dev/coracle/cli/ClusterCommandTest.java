@@ -77,7 +77,7 @@ class ClusterCommandTest {
         try (Raft<String, Long, Counter> raft = start(directory)) {
             raft.propose("one").join();
             assertThat(recover("a", directory.toString())).isOne();
-            assertThat(err.toString()).contains("in use by another node");
+            assertThat(err.toString()).contains("in use by another member");
         }
         assertThat(recover("b", directory.toString())).isOne();
         assertThat(err.toString()).contains("nothing was changed: \"b\" is not a");

@@ -83,9 +83,9 @@ class ClusterOperationsTest {
         assertThat(run("promote", "3")).as(() -> output).isZero();
         assertThat(output).contains(line(2, "voter"));
         assertThat(run("snapshot", "3")).as(() -> output).isZero();
-        assertThat(output).startsWith("node 3 has a snapshot at ");
+        assertThat(output).startsWith("member 3 has a snapshot at ");
         assertThat(run("verify", "--timeout=2m")).as(() -> output).isZero();
-        assertThat(output).contains("node 3  e3b0c442", "all members agree at index ", "repeat under load");
+        assertThat(output).contains("member 3  e3b0c442", "all members agree at index ", "repeat under load");
         assertThat(run("verify", "--timeout=0")).isEqualTo(2);
         assertThat(run("add")).isZero();
         assertThat(output).contains(".join(\"" + members.get(0).raftAddress() + "\", ");
@@ -95,7 +95,7 @@ class ClusterOperationsTest {
         assertThat(run("members", "--json")).isZero();
         assertThat(output).startsWith("[{\"id\":\"1\",\"address\":\"127.0.0.1:");
         assertThat(run("remove", "3")).isOne();
-        assertThat(output).startsWith("coracle: node 3 is not a member; members are [1, 2]");
+        assertThat(output).startsWith("coracle: member 3 is not in the cluster; members are [1, 2]");
     }
 
     @Test

@@ -95,7 +95,7 @@ class LogToolsTest {
     @Test
     void repairOfASoundLogHasNothingToDo() throws IOException {
         assertThat(run("wal", "repair", data.toString())).isZero();
-        assertThat(out.toString()).contains("nothing to repair: start the node");
+        assertThat(out.toString()).contains("nothing to repair: start the member");
         List<Path> before = files();
         assertThat(run("wal", "repair", "--wipe", "--yes", data.toString())).isEqualTo(1);
         assertThat(err.toString()).startsWith("coracle: nothing was changed: ").contains("--force");
@@ -114,7 +114,7 @@ class LogToolsTest {
         assertThat(out.toString())
                 .contains(
                         "1. Restore the damaged file",
-                        "2. Wipe this node",
+                        "2. Wipe this member",
                         "coracle wal repair --wipe " + data,
                         "do not wipe anything");
         assertThat(files()).isEqualTo(before);

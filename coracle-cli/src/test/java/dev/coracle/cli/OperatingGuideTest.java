@@ -123,7 +123,7 @@ class OperatingGuideTest {
 
     private void upgrade() throws Exception {
         open("upgrades");
-        follow("./coracle cluster can-stop 3 .*", "node 3 may stop now");
+        follow("./coracle cluster can-stop 3 .*", "member 3 may stop now");
         members.get("60063").destroy();
         assertThat(members.get("60063").waitFor()).isZero();
         follow("./coracle store .*:60063 .*", "store ready: id 3, .*");

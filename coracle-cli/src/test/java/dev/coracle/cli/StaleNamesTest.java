@@ -78,7 +78,7 @@ class StaleNamesTest {
                     List.of(second.member().orElseThrow()::reports, operator::status);
             for (var asker : askers) {
                 until(() -> asker.get()
-                        .thenApply(reports -> reports.get(0).silence().contains("node 3 listens there")));
+                        .thenApply(reports -> reports.get(0).silence().contains("member 3 listens there")));
             }
 
             publish(14, 12, 11);

@@ -415,7 +415,7 @@ public final class ClusterCommand implements Runnable {
         try (StoppedMember survivor = StoppedMember.open(directory)) {
             String members =
                     survivor.members().stream().map(Long::toUnsignedString).collect(Collectors.joining(", "));
-            out.printf("node %s, last at %s%n", Long.toUnsignedString(survivor.id()), survivor.address());
+            out.printf("member %s, last at %s%n", Long.toUnsignedString(survivor.id()), survivor.address());
             out.printf("members of its cluster: %s%n", members);
             out.printf(
                     "its last entry: term %s, index %d%n",

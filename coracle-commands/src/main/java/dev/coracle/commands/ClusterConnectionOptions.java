@@ -104,8 +104,8 @@ final class ClusterConnectionOptions {
         return members.stream()
                 .filter(member -> member.id() == id)
                 .findFirst()
-                .orElseThrow(() ->
-                        new CommandFailedException(ClusterStatusFormatter.name(id) + " is not a member; members are "
+                .orElseThrow(() -> new CommandFailedException(
+                        ClusterStatusFormatter.name(id) + " is not in the cluster; members are "
                                 + members.stream()
                                         .map(member -> Long.toUnsignedString(member.id()))
                                         .toList()));

@@ -168,7 +168,11 @@ final class ClusterStatusFormatter {
     }
 
     static String name(long id) {
-        return "node " + Long.toUnsignedString(id);
+        return "member " + Long.toUnsignedString(id);
+    }
+
+    static String hostName(long id) {
+        return "host " + Long.toUnsignedString(id);
     }
 
     /** Formats a duration with its two largest units, such as {@code 3 h 5 min}. */

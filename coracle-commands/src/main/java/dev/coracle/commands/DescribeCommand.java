@@ -120,8 +120,8 @@ public final class DescribeCommand implements Runnable {
             exitCodeListHeading = "%nExit status:%n",
             exitCodeList = {"0:success", "1:the request failed", "2:invalid arguments"})
     int node(
-            @Parameters(paramLabel = "HOST:PORT", description = "The node's Raft address.") String address,
-            @Option(names = "--json", description = "Prints the JSON object that the node has sent.") boolean json,
+            @Parameters(paramLabel = "HOST:PORT", description = "The member's Raft address.") String address,
+            @Option(names = "--json", description = "Prints the JSON object that the member has sent.") boolean json,
             @Mixin TlsOptions tls) {
         return CliSubcommandBody.run(spec, () -> {
             String answer = NodeDebugStateFetcher.ask(address, tls.credentials());

@@ -117,7 +117,7 @@ final class GroupAdminCommands {
             ClusterConnectionOptions.member(client, id);
             return groups.forEach(cluster, id, out, (hosts, group) -> {
                 ClusterConnectionOptions.await(hosts.restart(group, id));
-                out.println(group + ": runs on " + ClusterStatusFormatter.name(id));
+                out.println(group + ": runs on " + ClusterStatusFormatter.hostName(id));
                 return true;
             });
         }

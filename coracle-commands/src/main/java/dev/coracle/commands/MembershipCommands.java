@@ -424,7 +424,7 @@ final class MembershipCommands {
             ClusterConnectionOptions.member(client, id);
             return groups.forEach(cluster, id, out, (hosts, group) -> {
                 ClusterConnectionOptions.await(hosts.transferLeadership(group, id));
-                out.println(group + ": " + ClusterStatusFormatter.name(id) + " leads");
+                out.println(group + ": " + ClusterStatusFormatter.hostName(id) + " leads");
                 return true;
             });
         }
@@ -447,7 +447,7 @@ final class MembershipCommands {
                 ClusterConnectionOptions.member(client, id);
                 return groups.forEach(cluster, id, out, (hosts, group) -> {
                     long index = ClusterConnectionOptions.await(hosts.snapshot(group, id));
-                    out.printf("%s: %s has a snapshot at %d%n", group, ClusterStatusFormatter.name(id), index);
+                    out.printf("%s: %s has a snapshot at %d%n", group, ClusterStatusFormatter.hostName(id), index);
                     return true;
                 });
             }

@@ -38,7 +38,7 @@ final class MergedGroupStatus {
         }
 
         String says(String text) {
-            return ClusterStatusFormatter.name(host.id()) + ": " + text;
+            return ClusterStatusFormatter.hostName(host.id()) + ": " + text;
         }
 
         /**
@@ -89,7 +89,8 @@ final class MergedGroupStatus {
             try {
                 survey.add(host, ClusterConnectionOptions.await(call));
             } catch (CommandFailedException e) {
-                survey.silences.add(ClusterStatusFormatter.name(host.id()) + " reports no status: " + e.getMessage());
+                survey.silences.add(
+                        ClusterStatusFormatter.hostName(host.id()) + " reports no status: " + e.getMessage());
             }
         });
         if (survey.answers.isEmpty()) {
@@ -183,7 +184,7 @@ final class MergedGroupStatus {
                         .orElse(0),
                 best.voters(),
                 Math.min(best.toleratedFailures(), spareMachines(best.voters(), replicas)),
-                missing.map(replica -> ClusterStatusFormatter.name(replica.host.id()) + ": "
+                missing.map(replica -> ClusterStatusFormatter.hostName(replica.host.id()) + ": "
                         + replica.status.problem().orElse("")),
                 replicas.stream()
                         .flatMap(replica -> replica.status.warnings().stream().map(replica::says))

@@ -35,8 +35,8 @@ final class QuorumLossAnalyzer {
             }
         });
         return harmed.entrySet().stream()
-                .map(harm -> "without " + ClusterStatusFormatter.name(lost) + ", these groups " + harm.getKey() + ": "
-                        + String.join(", ", harm.getValue()))
+                .map(harm -> "without " + ClusterStatusFormatter.hostName(lost) + ", these groups " + harm.getKey()
+                        + ": " + String.join(", ", harm.getValue()))
                 .toList();
     }
 

@@ -89,7 +89,7 @@ final class ReplicaPlacementCommands {
             while (true) {
                 try {
                     ClusterConnectionOptions.await(hosts.drain(id));
-                    out.println(ClusterStatusFormatter.name(id) + " has no replicas any more");
+                    out.println(ClusterStatusFormatter.hostName(id) + " has no replicas any more");
                     return 0;
                 } catch (CommandFailedException unfinished) {
                     // The request may time out while large replicas are still being moved. Check the placement, and
@@ -107,7 +107,7 @@ final class ReplicaPlacementCommands {
                                 .forEach(out::println);
                         throw unfinished;
                     }
-                    out.println(ClusterStatusFormatter.name(id) + " still has " + host.replicas() + " replicas");
+                    out.println(ClusterStatusFormatter.hostName(id) + " still has " + host.replicas() + " replicas");
                     out.flush();
                 }
             }

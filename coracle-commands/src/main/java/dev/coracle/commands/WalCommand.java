@@ -149,11 +149,11 @@ public final class WalCommand implements Runnable {
         }
         if (report.usable() && !force) {
             throw new CommandFailedException(
-                    "nothing was changed: a node can start with this log, or it could not be read. Look at the"
+                    "nothing was changed: a member can start with this log, or it could not be read. Look at the"
                             + " lines above; --force moves it aside anyway");
         }
         ConfirmationPrompt.require(
-                "This node loses its identity and all its data (moved aside, not deleted).", directory, yes);
+                "This member loses its identity and all its data (moved aside, not deleted).", directory, yes);
         return wipe(directory);
     }
 
@@ -192,10 +192,10 @@ public final class WalCommand implements Runnable {
 
     private void explain(Path directory, WalVerify.Report report) {
         if (report.verdict() == WalVerdict.SOUND) {
-            out().println("nothing to repair: start the node");
+            out().println("nothing to repair: start the member");
         } else if (report.usable()) {
-            out().println("nothing to wipe: the node should start without the damaged file. Restore the file, or let"
-                    + " the node take its next snapshot");
+            out().println("nothing to wipe: the member should start without the damaged file. Restore the file, or let"
+                    + " the member take its next snapshot");
         } else {
             if (isHost(directory)) {
                 out().println(
@@ -204,18 +204,18 @@ public final class WalCommand implements Runnable {
             }
             out().println("""
 
-                    The node must not start with this log: the damaged part may contain acknowledged writes.
+                    The member must not start with this log: the damaged part may contain acknowledged writes.
                     There are two remedies.
 
-                    1. Restore the damaged file (named above) from a copy of this node's own directory that is exact
+                    1. Restore the damaged file (named above) from a copy of this member's own directory that is exact
                        and current: from a mirror, or from a disk that is readable. Do NOT use an older backup: it
                        lacks votes and entries that other members rely on. Then: WAL verify DIR
 
-                    2. Wipe this node, and let it join again as a new member:
+                    2. Wipe this member, and let it join again as a new one:
                        a. Make sure that the other members are a majority and have a leader.
-                       b. Remove this node from the cluster, through one of the others.
+                       b. Remove this member from the cluster, through one of the others.
                        c. WAL repair --wipe DIR    (moves everything aside, deletes nothing)
-                       d. Start the node so that it joins: it gets a new id, and everything from the leader.
+                       d. Start the member so that it joins: it gets a new id, and everything from the leader.
 
                     If too few members are left for a majority, stop: do not wipe anything. Copy all directories
                     first.""".replace("WAL", spec.qualifiedName()).replace("DIR", directory.toString()));
@@ -228,7 +228,7 @@ public final class WalCommand implements Runnable {
                 : WalLocation.find(disk, directory, null)
                         .orElseThrow(() -> new CommandFailedException("nothing was changed: the log no longer exists"));
         Path target = WalRepair.wipe(disk, location);
-        out().println("moved everything to " + target + ". Now let the node join its cluster again; delete that"
+        out().println("moved everything to " + target + ". Now let the member join its cluster again; delete that"
                 + " directory once it has");
         out().println("the files of a part on another volume stay there, in a subdirectory NAME.wiped-N");
         return WalVerdict.SOUND.exitStatus();

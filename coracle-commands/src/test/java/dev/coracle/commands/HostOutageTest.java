@@ -142,7 +142,7 @@ class HostOutageTest {
         assertThat(run(1, "groups", "--json")).contains('"' + here.get(0) + '"');
         assertThat(run(0, "backup", root + "/part", "--without=" + String.join(", ", there)))
                 .contains("unconfirmed", "lacks \"" + there.get(0), "lacks \"" + there.get(1));
-        assertThat(run(0, "snapshot", "1")).contains(here.get(1) + ": node 1 has a snapshot");
+        assertThat(run(0, "snapshot", "1")).contains(here.get(1) + ": host 1 has a snapshot");
         first.backup(here, OutputStream.nullOutputStream());
 
         first.close();
@@ -171,7 +171,7 @@ class HostOutageTest {
         assertThat(run(1, "remove", "3", "--lost", "--dry-run"))
                 .contains("--all`: " + String.join(", ", pairs), "restore-groups`: " + single);
         assertThat(first.members()).hasSize(3);
-        assertThat(run(0, "remove", "3", "--lost")).startsWith("without node 3");
+        assertThat(run(0, "remove", "3", "--lost")).startsWith("without host 3");
         assertThat(run(1, "recover-group", pairs.get(0), "--empty", "--yes")).contains("may still have");
         run(2, "recover-group");
         assertThat(run(1, "recover-group", "--all", "--yes"))

@@ -127,15 +127,15 @@ class MountedCommandsTest {
             assertThat(run("cluster", "snapshot", "1", at)).isEqualTo(1);
             assertThat(output)
                     .contains(
-                            "shop/51: the replica of \"shop/51\" on node 1 is not running",
-                            "shop/9: node 1 has a snapshot");
+                            "shop/51: the replica of \"shop/51\" on host 1 is not running",
+                            "shop/9: host 1 has a snapshot");
             assertThat(run("cluster", "restart", "1", "--group=shop/51", at)).isEqualTo(1);
             assertThat(output).contains("cannot be created").doesNotContain("\u001b");
             assertThat(run("cluster", "can-stop", "1", at)).as(() -> output).isZero();
-            assertThat(output).contains("node 1 may stop now", "has only one voter", "more groups");
+            assertThat(output).contains("member 1 may stop now", "has only one voter", "more groups");
             assertThat(run("cluster", "can-stop", "1", "--new-volume", "--json", at))
                     .isEqualTo(1);
-            assertThat(output).contains("\"canStop\":false", "its last copy on node 1");
+            assertThat(output).contains("\"canStop\":false", "its last copy on member 1");
             assertThat(run("cluster", "remove", host.raftAddress(), at)).isEqualTo(2);
             assertThat(output).contains("is not an ID");
         }
@@ -164,7 +164,8 @@ class MountedCommandsTest {
             leader.snapshot().join();
             try (var learner = member(two).start()) {
                 awaitStatus(
-                        at, "(?s).*node 2 is receiving the snapshot at \\d+ from node 1: [\\d.]+ [KM]iB of 19 MiB.*");
+                        at,
+                        "(?s).*member 2 is receiving the snapshot at \\d+ from member 1: [\\d.]+ [KM]iB of 19 MiB.*");
                 run("cluster", "status", "--json", at);
                 assertThat(output)
                         .containsPattern("\"receiver\":\"2\",\"index\":\\d+,\"sentBytes\":\\d+,\"totalBytes\":20000");
@@ -234,7 +235,7 @@ class MountedCommandsTest {
                             root.resolve("backup").toString(),
                             "--data-dir=" + root.resolve("new")))
                     .isZero();
-            awaitStatus(at, "(?s).*node 1: it cannot send snapshots or backups.*");
+            awaitStatus(at, "(?s).*member 1: it cannot send snapshots or backups.*");
         }
     }
 

@@ -216,8 +216,8 @@ class LevelsTest {
         }
         second.add(3);
         second.lead();
-        second.assertRefuses(5, "needs Coracle level 5: node 1 has Coracle level 3");
-        first.assertRefuses(5, "node 1 has Coracle level 3");
+        second.assertRefuses(5, "needs Coracle level 5: member 1 has Coracle level 3");
+        first.assertRefuses(5, "member 1 has Coracle level 3");
         if (disk) {
             second.add(4);
         } else {
@@ -265,7 +265,7 @@ class LevelsTest {
         Seat second = new Seat().start(current, "heap", first.address);
         first.restart(released, "disk");
         first.lead();
-        first.assertRefuses(4, "node 2 has its state machine on the heap");
+        first.assertRefuses(4, "2 has its state machine on the heap");
 
         second.restart(current, "disk");
         first.lead();
@@ -283,7 +283,7 @@ class LevelsTest {
         first.restart(current, "disk");
         first.lead();
         first.perform("snapshot");
-        first.assertRefuses(4, "node 2 has its state machine on the heap");
+        first.assertRefuses(4, "member 2 has its state machine on the heap");
         first.restart(current, "heap");
 
         first.restart(current, "disk");

@@ -100,7 +100,7 @@ class ReleasedMemberTest {
                     .isEqualTo(
                             Released.hasLevels(version)
                                     ? List.of()
-                                    : List.of("node 1 cannot be compared: it runs an older version of Coracle"));
+                                    : List.of("member 1 cannot be compared: it runs an older version of Coracle"));
             second.transferLeadership(second.id()).join();
             try (Raft<Long, Long, Sum> third =
                     builder(folder.resolve("3")).join(second.raftAddress()).start()) {

@@ -160,7 +160,7 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
      */
     public Raft<C, R, S> startAgain(Raft<C, R, S> stopped) throws Exception {
         if (members.contains(stopped)) {
-            throw new IllegalArgumentException("node " + Long.toUnsignedString(stopped.id())
+            throw new IllegalArgumentException("member " + Long.toUnsignedString(stopped.id())
                     + " is still running: stop it before another one takes its place");
         }
         return start(builder -> builder.join(any().raftAddress()).replaces(stopped.id()));

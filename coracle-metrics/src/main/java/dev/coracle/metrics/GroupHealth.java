@@ -203,7 +203,7 @@ final class GroupHealth {
             // appear in that list.
             boolean arrives = wanted > 0 && status.warnings().size() == 1 && Phrase.AWAITS_VOTE.isIn(text);
             if (!text.isEmpty() && !inTransit && !arrives) {
-                notes.add("node " + host + ": " + text);
+                notes.add("host " + host + ": " + text);
             }
         });
         return notes;

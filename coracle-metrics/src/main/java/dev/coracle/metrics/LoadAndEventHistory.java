@@ -108,6 +108,6 @@ final class LoadAndEventHistory {
     }
 
     static String name(Member member) {
-        return "node " + Long.toUnsignedString(member.id());
+        return "member " + Long.toUnsignedString(member.id());
     }
 }

@@ -65,7 +65,7 @@ final class MemberEventRecorder {
             changes++;
             history.happened(
                     isSilent ? StatusSeverity.CRITICAL : StatusSeverity.OK,
-                    "node " + Long.toUnsignedString(id) + (isSilent ? " stopped answering" : " is back"));
+                    "member " + Long.toUnsignedString(id) + (isSilent ? " stopped answering" : " is back"));
         }
     }
 
@@ -104,7 +104,7 @@ final class MemberEventRecorder {
         }
         for (long id : descriptions.keySet()) {
             if (begun && !current.containsKey(id)) {
-                history.happened("node " + Long.toUnsignedString(id) + " is not a member");
+                history.happened("member " + Long.toUnsignedString(id) + " is not in the cluster");
             }
         }
         silent.retainAll(current.keySet());

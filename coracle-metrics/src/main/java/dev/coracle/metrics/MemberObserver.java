@@ -198,14 +198,14 @@ public final class MemberObserver implements StorageObserver, RaftListener {
         increment(failed ? unsentSnapshots : sentSnapshots, to);
         history.happened(
                 failed ? StatusSeverity.WARNING : StatusSeverity.INFO,
-                "a snapshot " + (failed ? "did not reach" : "was sent to") + " node " + Long.toUnsignedString(to));
+                "a snapshot " + (failed ? "did not reach" : "was sent to") + " member " + Long.toUnsignedString(to));
     }
 
     @Override
     public void onSnapshotReceived(long peer) {
         long from = memberOf(peer);
         increment(receivedSnapshots, from);
-        history.happened("a snapshot was received from node " + Long.toUnsignedString(from));
+        history.happened("a snapshot was received from member " + Long.toUnsignedString(from));
     }
 
     @Override

@@ -79,10 +79,10 @@ final class ReplicaPlacementCache {
             } else if (!former.isEmpty() && !hosts.isEmpty()) {
                 hosts.stream()
                         .filter(host -> !former.contains(host))
-                        .forEach(host -> history.happened(group + " is moving to node " + host));
+                        .forEach(host -> history.happened(group + " is moving to host " + host));
                 former.stream()
                         .filter(host -> !hosts.contains(host))
-                        .forEach(host -> history.happened(group + " has left node " + host));
+                        .forEach(host -> history.happened(group + " has left host " + host));
             }
         });
     }

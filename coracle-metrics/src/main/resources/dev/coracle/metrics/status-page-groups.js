@@ -83,7 +83,7 @@ function showColumns(hosts) {
     const own = hosts.filter(host => host.zone === zone);
     const [severity, title] = own.every(host => host.silence) ? ['critical', 'No host of this zone answers']
       : zoneAtRisk ? ['warning', 'The cluster depends on this zone'] : [];
-    const text = visible(zone) || (own.length === hosts.length ? 'Nodes' : 'no zone');
+    const text = visible(zone) || (own.length === hosts.length ? 'Hosts' : 'no zone');
     return {text, span: own.length, kind: 'replica edge', severity, title};
   });
   show('#grid .zones', [{}, ...zones, {span: 4, kind: 'state'}]);
@@ -93,7 +93,7 @@ function showColumns(hosts) {
       text: host.id,
       kind: host.beginsZone ? 'replica edge' : 'replica',
       severity: host.severity === 'ok' ? '' : host.severity,
-      title: `Node ${host.id}, ${host.address}: ${host.condition}`,
+      title: `Host ${host.id}, ${host.address}: ${host.condition}`,
     })),
     {text: 'State', kind: 'state'},
     ...['Size', 'Timers', 'Idempotency keys'].map(text => ({text, kind: 'figure'})),
@@ -122,7 +122,7 @@ function showReplicas(row, group, hosts) {
   [...cells].forEach((cell, i) => {
     const host = hosts[i], symbol = cell.firstChild, reported = group.replicas[host.id] ?? '';
     const state = group.move?.from.includes(host.id) && ['follower', 'behind'].includes(reported) ? 'leaving' : reported;
-    const title = `Node ${host.id}: ${SYMBOLS[state] ?? 'no replica'}`;
+    const title = `Host ${host.id}: ${SYMBOLS[state] ?? 'no replica'}`;
     cell.classList.toggle('edge', host.beginsZone);
     cell.classList.toggle('down', Boolean(host.silence));
     if (symbol.title !== title) [symbol.title, symbol.dataset.state] = [title, state];

@@ -8,13 +8,13 @@ const TIMEOUT_MILLIS = 8000;
 const ACTION_TIMEOUT_MILLIS = 60000;
 
 const QUESTIONS = {
-  transfer: id => `Make node ${id} the leader?`,
-  promote: id => `Make node ${id} a voter?`,
-  demote: id => `Make node ${id} a learner, which does not vote?`,
-  snapshot: id => `Take a snapshot of node ${id} now?`,
+  transfer: id => `Make member ${id} the leader?`,
+  promote: id => `Make member ${id} a voter?`,
+  demote: id => `Make member ${id} a learner, which does not vote?`,
+  snapshot: id => `Take a snapshot of member ${id} now?`,
   balance: () => 'Spread the leaders of the groups evenly over the hosts?',
-  drain: id => `Move all replicas off node ${id}? It gets new ones only after "coracle cluster promote ${id}".`,
-  remove: id => `Remove node ${id} from the cluster? It cannot return with its data.`,
+  drain: id => `Move all replicas off host ${id}? It gets new ones only after "coracle cluster promote ${id}".`,
+  remove: id => `Remove member ${id} from the cluster? It cannot return with its data.`,
 };
 
 // The page may be mounted at any path, with or without a trailing slash.
@@ -89,7 +89,7 @@ function setRows(list, template, items, keyOf, show) {
 
 /** The verdict that replaces the server's while the data cannot be trusted. */
 function staleVerdict() {
-  const source = data ? `node ${data.self}` : 'this member';
+  const source = data ? `member ${data.self}` : 'this member';
   if (failure) {
     const detail = `${failure}. The cluster may still work: open the page of another member.`;
     return {severity: 'critical', headline: `No status from ${source}`, detail};
@@ -119,7 +119,7 @@ function render() {
   setRows(find('#advice'), '#problem', data.advice ?? [], (_, i) => i, setValue);
   setText(find('#cluster'), data.cluster);
   setText(find('#backup'), data.backupAgeSeconds == null ? 'No known backup' : `Last backup ${duration(data.backupAgeSeconds)} ago`);
-  setText(find('#age'), `As seen by node ${data.self}, ${duration((Date.now() - dataTime) / 1000)} ago`);
+  setText(find('#age'), `As seen by member ${data.self}, ${duration((Date.now() - dataTime) / 1000)} ago`);
   find('main').hidden = false;
   find('main').classList.toggle('stale', Boolean(stale));
   setRows(find('#members'), '#member', data.grid ? hostsByZone() : data.members, member => member.id, (card, member) => {
@@ -140,7 +140,7 @@ function showMember(card, member, stale) {
   const tenure = role === 'leader' && member.severity === 'ok' ? `, leads for ${duration(member.leaderForSeconds)}` : '';
   card.dataset.role = stale ? '' : role;
   card.dataset.severity = stale ? 'unknown' : member.severity;
-  setText(find('h2', card), `Node ${member.id}`);
+  setText(find('h2', card), `Member ${member.id}`);
   setText(find('.role', card), member.zone ? visible(member.zone) : stale ? `was ${role}` : role);
   find('.role', card).classList.toggle('zone', Boolean(member.zone));
   setText(find('.refusal', card), member.problem && !member.silence ? `Takes no replicas: ${visible(member.problem)}` : '');
@@ -186,7 +186,7 @@ function showButtons(card, member) {
   for (const button of card.querySelectorAll('button')) {
     button.hidden = !offered[button.name] || (Boolean(data.groups) && !['drain', 'remove'].includes(button.name));
     button.disabled = Boolean(failure);
-    button.ariaLabel = `${button.textContent}, node ${member.id}`;
+    button.ariaLabel = `${button.textContent}, member ${member.id}`;
     button.onclick = () => act(member.id, button, find('output', card));
   }
 }
@@ -207,7 +207,7 @@ function showChart(chart, values, emptyText) {
   find('polygon', chart).setAttribute('points', `1,100 ${points} ${values.length},100`);
   setText(find('.top', chart), compact(top));
   setText(find('.middle', chart), compact(top / 2));
-  const summary = `Node ${data.self}: latest ${number(values.at(-1))}, peak ${number(peak)}`;
+  const summary = `Member ${data.self}: latest ${number(values.at(-1))}, peak ${number(peak)}`;
   setValue(find('.summary', chart), peak ? summary : emptyText);
 }
 

@@ -46,7 +46,7 @@ class ClusterHealthTest {
     @Test
     void aMemberThatIsCutOffDoesNotClaimThatTheOthersHaveNoLeader() {
         assertThat(new ClusterHealth(reports("leaderless dead dead")).verdict().problems())
-                .containsExactly("node 2 does not answer: refused", "node 3 does not answer: refused");
+                .containsExactly("member 2 does not answer: refused", "member 3 does not answer: refused");
     }
 
     @Test
@@ -61,7 +61,7 @@ class ClusterHealthTest {
         }
         assertThat(history.events())
                 .extracting(LoadAndEventHistory.Event::text)
-                .containsExactly("node 3 is back", "node 3 stopped answering");
+                .containsExactly("member 3 is back", "member 3 stopped answering");
     }
 
     @Test
@@ -79,7 +79,7 @@ class ClusterHealthTest {
         assertThat(history.events())
                 .hasSize(50)
                 .extracting(LoadAndEventHistory.Event::text)
-                .endsWith("slow", "node 3 is back", "node 3 stopped answering");
+                .endsWith("slow", "member 3 is back", "member 3 stopped answering");
     }
 
     @Test
@@ -92,7 +92,7 @@ class ClusterHealthTest {
         events.membersChanged(List.of(new Member(1, "a:1", Member.Role.LEADER)));
         assertThat(history.events())
                 .extracting(LoadAndEventHistory.Event::text)
-                .containsExactly("node 2 is not a member", "node 2 is a learner at b:1");
+                .containsExactly("member 2 is not in the cluster", "member 2 is a learner at b:1");
     }
 
     @Test
@@ -132,7 +132,7 @@ class ClusterHealthTest {
         List<String> warnings = switch (state) {
             case "warns" -> List.of("its certificate expires soon");
             case "hangs" -> List.of("its state machine hangs: it has been applying entry 5");
-            case "receives" -> List.of("its replica of \"g\" warns: node 3 does not vote yet: it is catching up");
+            case "receives" -> List.of("its replica of \"g\" warns: member 3 does not vote yet: it is catching up");
             case "publisher-fails" ->
                 List.of(
                         "its replica of \"g\" warns: its publisher fails",

@@ -87,7 +87,7 @@ class PlacedHostsTest {
                 .matches(PlacementStatus::isSettled)
                 .matches(status -> status.hosts().stream().allMatch(host -> host.replicas() > 0)));
         any().backup(OutputStream.nullOutputStream());
-        awaitPage("\"severity\":\"ok\",\"headline\":\"Healthy\"", "Serving groups: 4 of 4", "is moving to node 4");
+        awaitPage("\"severity\":\"ok\",\"headline\":\"Healthy\"", "Serving groups: 4 of 4", "is moving to host 4");
         varyHealthyScrapes();
         leaveAnEventUnpublished();
         stopOneGroup();

@@ -68,13 +68,13 @@ class StatusPageTest {
         assertThat(data.path("members").get(0).path("applied").asLong()).isPositive();
         assertThat(data.path("problems")).isEmpty();
         assertThat(data.path("entriesPerSecond")).hasSize(LoadAndEventHistory.SECONDS);
-        assertThat(data.path("events").toString()).contains("node 1 leads");
+        assertThat(data.path("events").toString()).contains("member 1 leads");
         members.get(1).close();
-        assertThat(data().path("problems").toString()).contains("node 2 does not answer");
+        assertThat(data().path("problems").toString()).contains("member 2 does not answer");
         data = data();
         assertThat(data.path("cluster").asText()).isEqualTo("default");
         assertThat(data.at("/verdict/severity").asText()).isEqualTo("critical");
-        assertThat(data.path("events").toString()).contains("node 2 stopped answering");
+        assertThat(data.path("events").toString()).contains("member 2 stopped answering");
     }
 
     @Test

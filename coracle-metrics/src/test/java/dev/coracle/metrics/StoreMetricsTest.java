@@ -92,7 +92,7 @@ class StoreMetricsTest {
         Raft<?, ?, ?> member = store.member().orElseThrow();
         assertThat(member.status().isReady()).isTrue();
         assertThat(MemberReport.problems(member.reports().join()))
-                .anyMatch(problem -> problem.startsWith("node 1: the store is full"));
+                .anyMatch(problem -> problem.startsWith("member 1: the store is full"));
 
         store.keys().delete(Op.delete(Span.all())).join();
         assertThat(scrape().value("coracle_store_growth_refused")).isZero();

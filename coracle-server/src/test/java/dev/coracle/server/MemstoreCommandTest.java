@@ -96,7 +96,7 @@ class MemstoreCommandTest {
                         "--raft-address: 0.0.0.0:8 is a wildcard address: set --advertise-address to an address that other members can reach");
         assertThat(run("--raft-addr", "127.0.0.1:8", "--peer-addr", "127.0.0.1:8", "--data-dir", data))
                 .isEqualTo(1);
-        assertThat(err.toString()).startsWith("memstore: --peer-addr: 127.0.0.1:8 is this node's own address");
+        assertThat(err.toString()).startsWith("memstore: --peer-addr: 127.0.0.1:8 is this member's own address");
         // TEST-NET-1, which no machine has.
         assertThat(run("--raft-addr", "192.0.2.1:8", "--data-dir", data)).isEqualTo(1);
         assertThat(err.toString())

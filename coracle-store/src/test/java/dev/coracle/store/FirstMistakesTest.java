@@ -41,7 +41,7 @@ class FirstMistakesTest {
                         .advertiseAddress("127.0.0.1:1")
                         .inMemory()
                         .members(members))) {
-            String text = "a new cluster needs all 2 initial members to start; waiting for node 2 at " + absent;
+            String text = "a new cluster needs all 2 initial members to start; waiting for member 2 at " + absent;
             assertThatThrownBy(() -> store.counter("visits").add(1))
                     .isInstanceOf(RaftException.class)
                     .hasMessageContaining(text);

@@ -75,7 +75,7 @@ class HeapsOfMembersTest {
                 .isInstanceOfSatisfying(
                         StoreException.class,
                         refusal -> assertThat(refusal.kind()).isEqualTo(StoreException.Kind.FULL))
-                .hasMessageContainingAll("node 3", "-Xmx");
+                .hasMessageContainingAll("member 3", "-Xmx");
     }
 
     @Test
@@ -95,7 +95,7 @@ class HeapsOfMembersTest {
         assertThat(client.counter("new").get()).isZero();
         Await.until(() -> capacity(second).growthRefused());
         assertThat(MemberReport.problems(raft(second).reports().join()))
-                .anyMatch(problem -> problem.contains("the store is full: the heap of node 3"));
+                .anyMatch(problem -> problem.contains("the store is full: the heap of member 3"));
         assertThat(raft(first).status().isReady()).isTrue();
 
         // The history is compacted, although it is far below its limit.

@@ -99,7 +99,7 @@ class LeaderlessMemberTest {
                 .toList();
         assertThat(warnings).as("%s", warnings).hasSizeBetween(3, 5);
         assertThat(warnings.get(0))
-                .startsWith("node 1 has had no leader for 1")
-                .contains("node 2 at ", "node 3 at ", "cannot accept writes: no answer from ", ". A majority");
+                .startsWith("member 1 has had no leader for 1")
+                .contains("member 2 at ", "member 3 at ", "cannot accept writes: no answer from ", ". A majority");
     }
 }

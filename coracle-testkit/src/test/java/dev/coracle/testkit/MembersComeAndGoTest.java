@@ -146,7 +146,7 @@ class MembersComeAndGoTest {
         cluster.startJoining(joiner, List.of(0, 1));
         until(() -> cluster.startFailure(joiner) != null);
         assertThat(cluster.startFailure(joiner))
-                .hasMessageContaining("node 3 at " + cluster.address(2) + " (silent for ")
+                .hasMessageContaining("member 3 at " + cluster.address(2) + " (silent for ")
                 .hasMessageContaining("would be needed for a majority");
         assertThat(add(0, 1)).isEqualTo(1);
 
@@ -169,7 +169,7 @@ class MembersComeAndGoTest {
         int leaving = cluster.leader() == 0 ? 1 : 0;
         CompletableFuture<Void> refused = member(leaving).leave();
         assertThat(cluster.runUntilDone(refused, LONG)).isTrue();
-        assertThatThrownBy(refused::join).hasMessageContaining("node 3 at " + cluster.address(2));
+        assertThatThrownBy(refused::join).hasMessageContaining("member 3 at " + cluster.address(2));
         assertThat(add(leaving, 1)).isEqualTo(1);
 
         cluster.startFirst(2, 3);
@@ -253,7 +253,7 @@ class MembersComeAndGoTest {
 
     private void refusedBecauseOf(int host, CompletableFuture<?> change) {
         RaftException refusal = failure(change);
-        assertThat(refusal).hasMessageContaining("node " + (host + 1) + " at " + cluster.address(host));
+        assertThat(refusal).hasMessageContaining("member " + (host + 1) + " at " + cluster.address(host));
         assertThat(refusal.kind()).isEqualTo(RaftException.Kind.REFUSED);
         assertThat(refusal.certainty()).isEqualTo(RaftException.Certainty.RETRY);
     }

@@ -34,7 +34,7 @@ class SlowVerificationTest {
             assertThat(leader.verify(LONG).join().problems())
                     .singleElement()
                     .asString()
-                    .startsWith("node " + (slow + 1) + " cannot be compared: it is behind");
+                    .startsWith("member " + (slow + 1) + " cannot be compared: it is behind");
 
             cluster.after(Duration.ofMillis(70), () -> cluster.crash(slow));
             assertThat(leader.verify(LONG).join().problems())

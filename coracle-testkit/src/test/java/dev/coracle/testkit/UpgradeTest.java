@@ -130,10 +130,10 @@ class UpgradeTest {
         for (Proposer<Long, Long> way : List.<Proposer<Long, Long>>of(member(0), member(1), client, session)) {
             assertRefused(
                     way.propose(2L),
-                    "needs application version 2: node 2 has application version 1, node 3 has application version 0.");
+                    "needs application version 2: member 2 has application version 1, member 3 has application version 0.");
             assertThat(way.propose(0L).join()).isZero();
         }
-        assertRefused(member(1).proposeWithIndex(2L), "node 2 has");
+        assertRefused(member(1).proposeWithIndex(2L), "member 2 has");
         assertThat(member(0).reports().join())
                 .extracting(MemberReport::applicationVersion)
                 .containsExactly(2, 1, 0);
@@ -156,7 +156,7 @@ class UpgradeTest {
                 .open(cluster.internals().processes().bootClient().world());
         for (Proposer<Long, Long> way : List.<Proposer<Long, Long>>of(
                 member(1), client, member(1).openSession().join())) {
-            assertRefused(way.propose(2L), "node 1 has application version 1");
+            assertRefused(way.propose(2L), "member 1 has application version 1");
             assertThat(way.propose(1L).join()).isEqualTo(1);
             assertThatThrownBy(() -> way.propose(-1L).join())
                     .hasMessageStartingWith("commandVersion: -1 must not be negative");
@@ -170,7 +170,7 @@ class UpgradeTest {
         CompletableFuture<Long> second = member(1).propose(2L);
         assertThat(member(2).propose(1L).join()).isEqualTo(1);
         assertThat(second.join()).isEqualTo(2);
-        assertRefused(third, "node 3 has application version 2");
+        assertRefused(third, "member 3 has application version 2");
         assertThat(member(0).requiredApplicationVersion()).isEqualTo(2);
     }
 
@@ -190,7 +190,7 @@ class UpgradeTest {
         ClientSession<Long, Long> session = client.openSession().join();
         cluster.pause(2, LONG);
         for (Proposer<Long, Long> way : List.<Proposer<Long, Long>>of(member(0), member(1), client, session)) {
-            assertRefused(way.propose(2L), "node 3 does not answer");
+            assertRefused(way.propose(2L), "member 3 does not answer");
         }
     }
 
@@ -198,7 +198,7 @@ class UpgradeTest {
     void aRefusedCommandLeavesTheWayBackOpen() {
         begin(1, 2, 2, 2);
         cluster.crash(2);
-        assertRefused(member(0).propose(2L), "node 3 does not answer");
+        assertRefused(member(0).propose(2L), "member 3 does not answer");
         restart(1, 1);
         restart(2, 1);
         assertThat(member(1).propose(1L).join()).isEqualTo(1);
@@ -210,7 +210,7 @@ class UpgradeTest {
         begin(1, 2, 2, 2);
         SimDisk disk = cluster.internals().processes().host(2).disk();
         disk.setCapacity(disk.usedBytes());
-        assertRefused(member(0).propose(2L), "node 3 cannot write to its disk");
+        assertRefused(member(0).propose(2L), "member 3 cannot write to its disk");
         cluster.internals().processes().host(2).recover();
         assertThat(member(2).propose(2L).join()).isEqualTo(2);
     }

@@ -260,7 +260,7 @@ final class MultiSegmentReader {
 
     private void onChecksum() throws StorageException {
         if (recordsInSegment > 1) {
-            throw corrupt("a checksum record only at the head of a segment", "one behind it");
+            throw corrupt("a checksum record only at the start of a segment", "another one later in it");
         }
         int checksum = reader().checksum();
         // A segment's checksum record holds the checksum of all earlier segments. For the first segment that is read,
@@ -276,7 +276,7 @@ final class MultiSegmentReader {
 
     private void onMetadata() throws StorageException {
         if (recordsInSegment > HEAD_RECORDS) {
-            throw corrupt("metadata only at the head of a segment", "some behind it");
+            throw corrupt("metadata only at the start of a segment", "more later in it");
         }
         Bytes found = reader().data();
         if (opened == 1) {

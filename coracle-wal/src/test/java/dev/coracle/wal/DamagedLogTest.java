@@ -421,10 +421,10 @@ class DamagedLogTest {
                 "expected a record of type STATE with data, found one without",
                 writer -> writer.write(RecordType.STATE, null));
         assertRefusedRecords(
-                "expected metadata only at the head of a segment, found some behind it",
+                "expected metadata only at the start of a segment, found more later in it",
                 writer -> writer.write(RecordType.METADATA, null));
         assertRefusedRecords(
-                "expected a checksum record only at the head of a segment, found one behind it",
+                "expected a checksum record only at the start of a segment, found another one later in it",
                 RecordWriter::writeChecksum);
     }
 

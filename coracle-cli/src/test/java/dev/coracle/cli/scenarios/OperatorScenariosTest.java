@@ -69,7 +69,7 @@ class OperatorScenariosTest {
         int partner = partners.get(0);
 
         pods.stop(down);
-        pods.awaitProblem("node " + id + " does not answer");
+        pods.awaitProblem("member " + id + " does not answer");
         partners.forEach(pod -> assertThat(pods.cluster("can-stop", pods.id(pod)))
                 .as(pods::output)
                 .isEqualTo(1));

@@ -93,7 +93,7 @@ public final class BackupSource implements AutoCloseable {
 
     private void open(SnapshotMetadata snapshot, Reply<Opened> reply, Consumer<StorageException> unreadable) {
         if (closed) {
-            reply.failed(ReplyCallbackFactory.failure(Failure.Kind.STOPPED, "the node has stopped"));
+            reply.failed(ReplyCallbackFactory.failure(Failure.Kind.STOPPED, "the member has stopped"));
             return;
         }
         try {

@@ -189,7 +189,8 @@ final class PerGroupBackupTracker implements AutoCloseable {
                     .forEach(part -> replies.put(part, send(part.host, step, part.metadata.name(), value)));
             replies.forEach((part, reply) -> {
                 try {
-                    parts.put(part.metadata.name(), update.of(part, new ByteReader(SnapshotDownloadStream.await(reply))));
+                    parts.put(
+                            part.metadata.name(), update.of(part, new ByteReader(SnapshotDownloadStream.await(reply))));
                 } catch (IOException | MalformedException e) {
                     forget(Source.of(part.metadata, part.host), e);
                 }

@@ -12,9 +12,22 @@ public final class MemberIds {
 
     private MemberIds() {}
 
-    /** Returns a member's name for error messages and logs, such as "node 3". */
+    /**
+     * Returns a member's name for error messages and logs, such as "member 3". The large ID of a replica that has moved
+     * keeps its {@linkplain #wireNameOf wire name}, by which every version finds it and replaces it with its host's ID.
+     */
     public static String nameOf(long id) {
+        return id >>> Integer.SIZE > 0 ? wireNameOf(id) : "member " + id;
+    }
+
+    /** Returns the name by which released versions recognize a member in a message, such as "node 3". */
+    public static String wireNameOf(long id) {
         return "node " + Long.toUnsignedString(id);
+    }
+
+    /** Returns a host's name for error messages and logs, such as "host 3". */
+    public static String hostNameOf(long id) {
+        return "host " + Long.toUnsignedString(id);
     }
 
     /** Returns a new, empty map that is sorted by unsigned ID. */

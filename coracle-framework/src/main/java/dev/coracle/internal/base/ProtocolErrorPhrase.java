@@ -24,7 +24,7 @@ public enum ProtocolErrorPhrase {
 
     /**
      * The sender is not a member of the cluster. This phrase must be at the end of the error message, because earlier
-     * releases look for it there.
+     * releases look for it there. Its subject is {@link MemberIds#wireNameOf}.
      */
     NO_MEMBER("%s is no member"),
 

@@ -160,7 +160,8 @@ final class GroupCatalogueCommandApplier {
             }
         }
         command.foundings()
-                .forEach(restorePlan -> put(founded(Objects.requireNonNull(metadata(restorePlan.group())), restorePlan)));
+                .forEach(restorePlan ->
+                        put(founded(Objects.requireNonNull(metadata(restorePlan.group())), restorePlan)));
         return state();
     }
 
@@ -204,8 +205,8 @@ final class GroupCatalogueCommandApplier {
     }
 
     GroupCatalogueState settle(List<Settle.Report> reports) {
-        reports.forEach(
-                report -> Optional.ofNullable(metadata(report.group())).ifPresent(group -> put(settled(group, report))));
+        reports.forEach(report ->
+                Optional.ofNullable(metadata(report.group())).ifPresent(group -> put(settled(group, report))));
         return state();
     }
 

@@ -165,8 +165,8 @@ final class GroupLocationResolver {
     private void onReply(MembersReply host, GroupLocations reply, List<String> names, List<Lookup> lookups) {
         int hosts = host.list().members().size();
         if (reply.found().stream()
-                .anyMatch(location ->
-                        location.leaderHost() != 0 && location.metadata().replicas().size() < hosts)) {
+                .anyMatch(location -> location.leaderHost() != 0
+                        && location.metadata().replicas().size() < hosts)) {
             cluster.bindToHosts(host);
         }
         if (host.clusterId() != cluster.id()) {

@@ -63,7 +63,8 @@ public final class HostedGroupAdminClient {
             return members().stream()
                     .filter(member -> ReplicaMetadata.hostOf(member.id()) == host)
                     .findFirst()
-                    .orElseThrow(() -> failure(MemberIds.nameOf(host) + " has no replica of \"" + metadata().name()
+                    .orElseThrow(() -> failure(MemberIds.hostNameOf(host) + " has no replica of \""
+                            + metadata().name()
                             + "\"; the hosts that have one are "
                             + members().stream()
                                     .map(member -> ReplicaMetadata.hostOf(member.id()))
@@ -89,7 +90,7 @@ public final class HostedGroupAdminClient {
                         .exceptionally(error -> {
                             throw failure(
                                     RpcClientUtils.isOtherCluster(error)
-                                            ? "the replica of \"" + name + "\" on " + MemberIds.nameOf(host)
+                                            ? "the replica of \"" + name + "\" on " + MemberIds.hostNameOf(host)
                                                     + " is not running"
                                             : RpcClientUtils.text(error));
                         }));
@@ -110,7 +111,7 @@ public final class HostedGroupAdminClient {
                             }
                             throw failure(
                                     RpcClientUtils.isUnknownKind(CallKind.RESTART_REPLICA, RpcClientUtils.text(error))
-                                            ? MemberIds.nameOf(host)
+                                            ? MemberIds.hostNameOf(host)
                                                     + " runs an older version of Coracle: restart its process instead"
                                             : RpcClientUtils.text(error));
                         }));

@@ -161,7 +161,7 @@ public final class OnlineRestoreClient {
             } catch (IOException e) {
                 throw new IOException(
                         "the restore has taken effect, but \"" + restorePlan.group() + "\" does not run on "
-                                + MemberIds.nameOf(restorePlan.host()) + ": " + e.getMessage(),
+                                + MemberIds.hostNameOf(restorePlan.host()) + ": " + e.getMessage(),
                         e);
             }
         }
@@ -284,7 +284,7 @@ public final class OnlineRestoreClient {
                         .map(Member::address)
                         .findFirst()
                         .orElseThrow(
-                                () -> new IOException(MemberIds.nameOf(host) + " has joined meanwhile; try again"));
+                                () -> new IOException(MemberIds.hostNameOf(host) + " has joined meanwhile; try again"));
         return await(calls.run(
                 MemberAdminClient.SNAPSHOT_TIMEOUT,
                 () -> PlacementClient.explained(

@@ -485,9 +485,9 @@ public record ClusterIdentityFile(
     }
 
     private static StorageException damaged(Path path, @Nullable String reason) {
-        return new StorageException(
-                path + " is damaged: " + reason + ". Restore its original content; or remove this node from its cluster"
-                        + " and let it join again with an empty directory");
+        return new StorageException(path + " is damaged: " + reason
+                + ". Restore its original content; or remove this member from its cluster"
+                + " and let it join again with an empty directory");
     }
 
     public static StorageException ioFailure(String action, Path path, IOException cause) {

@@ -253,7 +253,7 @@ public final class DataDirectory implements AutoCloseable {
 
     private void requireOpen() throws StorageException {
         if (closed) {
-            throw new StorageException(path + " may belong to another node by now: this one has closed it");
+            throw new StorageException(path + " may belong to another member by now: this one has closed it");
         }
     }
 
@@ -475,7 +475,7 @@ public final class DataDirectory implements AutoCloseable {
      * crash is repeated at the next start.
      */
     public synchronized void setAside(long id) throws StorageException {
-        Objects.requireNonNull(parts, "an in-memory node has no files to set aside")
+        Objects.requireNonNull(parts, "an in-memory member has no files to set aside")
                 .setAside(id);
         file = null;
     }

@@ -100,7 +100,7 @@ final class DirectoryLocks {
         return new StartException(
                 StartException.Kind.IN_USE,
                 "the data directory " + path
-                        + " is in use by another node. Stop that one, or give this node a directory of its own");
+                        + " is in use by another member. Stop that one, or give this member a directory of its own");
     }
 
     private static void close(DiskFile lock) {

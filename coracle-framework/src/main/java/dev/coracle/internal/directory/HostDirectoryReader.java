@@ -191,7 +191,7 @@ public final class HostDirectoryReader {
     /** Returns the error message for a name that is not among the {@link #groups}. */
     public String noSuchGroup(String group) {
         int shards = catalogue().shards().getOrDefault(group, 0);
-        return MemberIds.nameOf(file.id()) + " in " + directory + " has no replica of a group \"" + group + "\""
+        return MemberIds.hostNameOf(file.id()) + " in " + directory + " has no replica of a group \"" + group + "\""
                 + (shards == 0 ? "" : "; name one of its shards, " + group + "/0 to " + group + "/" + (shards - 1));
     }
 }

@@ -148,7 +148,7 @@ final class ReplicaManagementRpcHandler {
             return;
         }
         if (lifecycle == null) {
-            responder.refuse(MemberIds.nameOf(root.id()) + " knows no group of that name");
+            responder.refuse(MemberIds.hostNameOf(root.id()) + " knows no group of that name");
         } else {
             var unused = lifecycle
                     .restart()

@@ -194,10 +194,10 @@ public final class MemberConnectionAdmission implements Admission {
         if (other.clusterId() != file.clusterId()) {
             refusal = "it belongs to another cluster, or was started with another list of members";
         } else if (other.id() == id) {
-            refusal = MemberIds.nameOf(id) + " listens here; two nodes have the same id";
+            refusal = MemberIds.nameOf(id) + " listens here; two members have the same id";
         } else if (table.removed().contains(other.id())) {
             refusal = MemberIds.nameOf(other.id())
-                    + " was removed from the cluster; let it join as a new node, with an empty"
+                    + " was removed from the cluster; let it join as a new member, with an empty"
                     + " directory and join instead of members";
         } else if (!first && table.member(other.id()) == null) {
             refusal = MemberIds.nameOf(other.id()) + " is not in the list of members";

@@ -68,7 +68,7 @@ public final class MetadataPrinter {
         String group = found.group();
         StringBuilder text = new StringBuilder();
         if (file != null) {
-            line(text, "Node", name(file));
+            line(text, "Member", name(file));
             if (group != null) {
                 line(text, "Group", group);
             }

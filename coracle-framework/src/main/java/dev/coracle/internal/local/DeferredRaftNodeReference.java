@@ -58,7 +58,7 @@ public final class DeferredRaftNodeReference {
     public Failure notRunning() {
         StopReason reason = lifecycle.stopReason();
         return reason != null
-                ? ReplyCallbackFactory.failure(Failure.Kind.STOPPED, "the node has stopped: " + reason.text())
+                ? ReplyCallbackFactory.failure(Failure.Kind.STOPPED, "the member has stopped: " + reason.text())
                 : ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, delay.get());
     }
 

@@ -42,7 +42,7 @@ public final class MemberFailureMessageBuilder {
                             + " aside, remove the member, and let it join again with an empty one";
         }
         return "an invariant is broken, or the state machine failed: " + ApplicationCodeInvoker.describe(cause)
-                + ". No acknowledged write is lost; find the cause before the node is started again,"
+                + ". No acknowledged write is lost; find the cause before the member is started again,"
                 + " because it will read the same log. " + GUIDE;
     }
 

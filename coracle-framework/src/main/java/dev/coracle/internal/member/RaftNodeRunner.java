@@ -77,7 +77,7 @@ final class RaftNodeRunner {
     synchronized void run() throws StorageException, StartException {
         NodeConfig config = config();
         if (lifecycle.hasStopped()) {
-            throw new StartException(StartException.Kind.REFUSED, "the node was closed during startup");
+            throw new StartException(StartException.Kind.REFUSED, "the member was closed during startup");
         }
         LogStore opened = stores.log().open();
         log = opened;

@@ -54,7 +54,8 @@ public record AnnounceAddressTask(long id, String address, long incarnation) imp
         local.withMembership(deadlineNanos, reply, members -> {
             MemberTable.Details known = members.table().member(id);
             if (known == null) {
-                reply.failed(ReplyCallbackFactory.refused(ProtocolErrorPhrase.NO_MEMBER.words(MemberIds.nameOf(id))));
+                reply.failed(
+                        ReplyCallbackFactory.refused(ProtocolErrorPhrase.NO_MEMBER.words(MemberIds.wireNameOf(id))));
             } else if (local.contacts().isReachableElsewhere(id, address)) {
                 // Refuse the new address while the member still appears reachable at its old one. Either a copy of the
                 // member is running there, or the old connection has not closed yet, in which case a retry will

@@ -98,7 +98,7 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
 
     private @Nullable String refusal(Membership members, LeaderTaskContext local) {
         if (isSelfPromotion() && !members.configuration().contains(sender)) {
-            return ProtocolErrorPhrase.NO_MEMBER.words(MemberIds.nameOf(sender));
+            return ProtocolErrorPhrase.NO_MEMBER.words(MemberIds.wireNameOf(sender));
         }
         if (changes.isEmpty() || changes.size() != addresses.size()) {
             return "changes: " + changes.size() + " changes and " + addresses.size()
@@ -113,7 +113,7 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
             boolean member = members.configuration().contains(id);
             if (change.type() == ConfChangeType.REMOVE_NODE) {
                 if (!member) {
-                    return MemberIds.nameOf(id) + " is no member";
+                    return ProtocolErrorPhrase.NO_MEMBER.words(MemberIds.wireNameOf(id));
                 }
                 if (id == local.node().id()) {
                     return MemberIds.nameOf(id) + " is the leader; transfer leadership first";

@@ -93,7 +93,7 @@ public record JoinTask(long id, String address, long incarnation) implements Lea
         } else if (table.removed().contains(id)) {
             reply.failed(ReplyCallbackFactory.refused(
                     MemberIds.nameOf(id) + " was removed from the cluster; empty its directory,"
-                            + " or set it aside, and let it join as a new node"));
+                            + " or set it aside, and let it join as a new member"));
         } else if (Long.compareUnsigned(id, table.nextId()) >= 0) {
             reply.failed(ReplyCallbackFactory.refused(
                     "id: " + Long.toUnsignedString(id) + " was not issued by this cluster"));

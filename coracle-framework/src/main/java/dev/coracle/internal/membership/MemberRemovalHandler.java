@@ -117,7 +117,7 @@ public final class MemberRemovalHandler {
         // or from the leader.
         StopReason.Kind kind = leaving ? StopReason.Kind.LEFT : StopReason.Kind.REMOVED;
         String reason = leaving ? "it left the cluster" : text;
-        lifecycle.stop(new StopReason(kind, MemberIds.nameOf(id) + " is no longer a member: " + reason, null));
+        lifecycle.stop(new StopReason(kind, MemberIds.nameOf(id) + " is no longer in the cluster: " + reason, null));
     }
 
     /**
@@ -126,6 +126,6 @@ public final class MemberRemovalHandler {
      */
     public void stopAsUnknown(String text) {
         StopReason.Kind kind = leaving ? StopReason.Kind.LEFT : StopReason.Kind.REMOVED;
-        lifecycle.stop(new StopReason(kind, MemberIds.nameOf(id) + " is no longer a member: " + text, null));
+        lifecycle.stop(new StopReason(kind, MemberIds.nameOf(id) + " is no longer in the cluster: " + text, null));
     }
 }

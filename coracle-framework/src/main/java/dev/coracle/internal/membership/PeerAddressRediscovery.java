@@ -188,7 +188,7 @@ public final class PeerAddressRediscovery {
     private void onAnnounced(@Nullable Throwable failure) {
         announcing.set(false);
         String text = failure == null ? "" : String.valueOf(failure.getMessage());
-        if (ProtocolErrorPhrase.NO_MEMBER.ends(text, MemberIds.nameOf(node.id()))) {
+        if (ProtocolErrorPhrase.NO_MEMBER.ends(text, MemberIds.wireNameOf(node.id()))) {
             removal.stopAsUnknown(text);
         }
     }

@@ -2,6 +2,7 @@ package dev.coracle.internal.membership;
 
 import dev.coracle.Member;
 import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ProtocolErrorPhrase;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
@@ -131,7 +132,7 @@ public record RoleChangeTask(
         }
         for (ConfChangeSingle change : remaining) {
             if (!current.contains(change.nodeId())) {
-                return MemberIds.nameOf(change.nodeId()) + " is no member";
+                return ProtocolErrorPhrase.NO_MEMBER.words(MemberIds.wireNameOf(change.nodeId()));
             }
         }
         return null;

@@ -61,7 +61,7 @@ final class DataDirectoryInitializer {
                                 + MemberIds.nameOf(found.id())
                                 + ", which left the cluster or was removed from it. To rejoin, start it with "
                                 + settings.name("join")
-                                + ": it becomes a new node then, and the old data is set aside");
+                                + ": it becomes a new member then, and the old data is set aside");
             }
             directory.setAside(found.id());
             found = null;
@@ -77,19 +77,19 @@ final class DataDirectoryInitializer {
         }
         if (directory.isRestoring()) {
             throw contradiction(settings.name("dataDirectory") + ": a restore into " + directory.path()
-                    + " did not finish. Run it again, or give the node an empty directory");
+                    + " did not finish. Run it again, or give the member an empty directory");
         }
         if (settings.requireData) {
             throw new StartException(
                     StartException.Kind.NO_DATA,
-                    settings.name("dataDirectory") + ": " + directory.path() + " holds no node, and "
+                    settings.name("dataDirectory") + ": " + directory.path() + " holds no member, and "
                             + settings.name("requireData")
-                            + " is set. Is the volume mounted? Unset it for the first start of a new node");
+                            + " is set. Is the volume mounted? Unset it for the first start of a new member");
         }
         if (directory.holdsAnyLog()) {
             throw new StorageException(
                     "there is a log in " + directory.path() + " and no file " + ClusterIdentityFile.NAME
-                            + " that identifies its owner. Put that file back if it was moved; otherwise give the node an empty"
+                            + " that identifies its owner. Put that file back if it was moved; otherwise give the member an empty"
                             + " directory");
         }
         if (directory.holdsSnapshot() && !(settings.mode instanceof MemberConfiguration.Mode.Join)) {
@@ -141,7 +141,7 @@ final class DataDirectoryInitializer {
                     + "\" is not the name of the cluster there, \"" + found.clusterName() + "\"";
         } else if (settings.id != 0 && settings.id != found.id()) {
             conflict = settings.name("id") + ": " + Long.toUnsignedString(settings.id)
-                    + " is not the id of the node there, " + Long.toUnsignedString(found.id());
+                    + " is not the id of the member there, " + Long.toUnsignedString(found.id());
         } else if (settings.mode instanceof MemberConfiguration.Mode.Listed listed
                 && found.firstMembers().size() > 1) {
             Member me = newMember.self(listed.members());
@@ -152,7 +152,7 @@ final class DataDirectoryInitializer {
         }
         if (conflict != null) {
             throw contradiction(conflict + ". The data directory " + directory.path()
-                    + " takes precedence; correct the setting, or give the new node a directory of its own");
+                    + " takes precedence; correct the setting, or give the new member a directory of its own");
         }
     }
 

@@ -138,7 +138,7 @@ final class MemberStarter {
             throw new StorageException("the log in " + directory.log()
                     + " is missing, and with it the votes and acknowledged entries of " + MemberIds.nameOf(file.id())
                     + ". Mount its volume, if it has one. Put it back if it was moved, but never an older copy,"
-                    + " and use the kind of log that it had before; or remove the node from its cluster and let it"
+                    + " and use the kind of log that it had before; or remove the member from its cluster and let it"
                     + " join again with an empty directory");
         }
         nodeStart.run(leadsFirst(file, fresh));
@@ -224,7 +224,7 @@ final class MemberStarter {
             if (outcome instanceof StopReason reason) {
                 accepted.completeExceptionally(new StartException(
                         StartException.Kind.REFUSED,
-                        "the node stopped while joining: " + reason.text(),
+                        "the member stopped while joining: " + reason.text(),
                         reason.cause()));
             } else {
                 accepted.complete(VoidResult.DONE);

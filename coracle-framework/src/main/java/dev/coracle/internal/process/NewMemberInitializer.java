@@ -188,7 +188,7 @@ final class NewMemberInitializer {
         String ownAddress = settings.ownAddress();
         if (addresses.stream().allMatch(ownAddress::equals)) {
             throw contradiction(settings.name("join") + ": " + ownAddress
-                    + " is this node's own address; it must be that of a member of the cluster");
+                    + " is this member's own address; it must be that of a member of the cluster");
         }
     }
 
@@ -235,9 +235,9 @@ final class NewMemberInitializer {
         throw contradiction(
                 settings.id == 0
                         ? settings.name("members") + ": no entry has the address " + ownAddress
-                                + " of this node; correct it, or select one with " + settings.name("id")
+                                + " of this member; correct it, or select one with " + settings.name("id")
                         : settings.name("members") + ": no entry has the id " + Long.toUnsignedString(settings.id)
-                                + " of this node");
+                                + " of this member");
     }
 
     private long random() {

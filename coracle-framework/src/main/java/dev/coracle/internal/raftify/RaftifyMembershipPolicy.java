@@ -66,7 +66,7 @@ public final class RaftifyMembershipPolicy implements MembershipChangePolicy {
         // the same ID to two nodes.
         return known == null || known.address().isEmpty() || known.address().equals(normalized)
                 ? null
-                : MemberIds.nameOf(id) + " is a member at " + known.address() + ", and not at " + normalized
+                : MemberIds.nameOf(id) + " is registered at " + known.address() + ", and not at " + normalized
                         + ": remove it first, or start the new node with an empty directory to get another id";
     }
 

@@ -45,6 +45,6 @@ public record RemoteMemberIdentity(long clusterId, long id, long incarnation) {
                 + ", this one is " + Long.toHexString(actual)
                 + ": its directory was emptied or replaced, and its votes and acknowledged entries are lost."
                 + " Start it with its original directory, not an older copy; or let it join the cluster as a"
-                + " new node, with an empty directory";
+                + " new member, with an empty directory";
     }
 }

@@ -37,7 +37,7 @@ public final class SafeStopEvaluator {
                 .filter(MemberReport::isAnswered)
                 .forEach(report -> answers.put(report.member().id(), ReplicaReport.of(report, voters)));
         if (!members.contains(id)) {
-            restartRefusals.add(MemberIds.nameOf(id) + " is not a member; the members are "
+            restartRefusals.add(MemberIds.nameOf(id) + " is not in the cluster; the members are "
                     + members.stream().map(Long::toUnsignedString).toList());
         } else if (answers.isEmpty()) {
             restartRefusals.add("no member has reported its status");

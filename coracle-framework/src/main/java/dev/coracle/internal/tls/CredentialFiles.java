@@ -176,7 +176,7 @@ public final class CredentialFiles {
             factory.init(store);
             return (X509ExtendedTrustManager) factory.getTrustManagers()[0];
         } catch (GeneralSecurityException e) {
-            throw file.invalid("holds authorities that cannot be used: " + e.getMessage());
+            throw file.invalid("contains invalid CA certificates: " + e.getMessage());
         }
     }
 

@@ -16,7 +16,7 @@ public final class BlockingWaitUtils {
 
     public static StartException stoppedDuringStart(StopReason reason) {
         return new StartException(
-                StartException.Kind.REFUSED, "the node stopped during startup: " + reason.text(), reason.cause());
+                StartException.Kind.REFUSED, "the member stopped during startup: " + reason.text(), reason.cause());
     }
 
     /**

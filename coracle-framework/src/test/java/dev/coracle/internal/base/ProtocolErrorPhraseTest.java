@@ -28,9 +28,9 @@ class ProtocolErrorPhraseTest {
                 .isTrue();
         assertThat(ProtocolErrorPhrase.UNREADABLE_CALL.isIn("a:1: request of kind 51: kind: unknown", 5))
                 .isFalse();
-        assertThat(ProtocolErrorPhrase.NO_MEMBER.ends("a:1: node 3 is no member", MemberIds.nameOf(3)))
+        assertThat(ProtocolErrorPhrase.NO_MEMBER.ends("a:1: node 3 is no member", MemberIds.wireNameOf(3)))
                 .isTrue();
-        assertThat(ProtocolErrorPhrase.NO_MEMBER.ends("a:1: node 13 is no member", MemberIds.nameOf(3)))
+        assertThat(ProtocolErrorPhrase.NO_MEMBER.ends("a:1: node 13 is no member", MemberIds.wireNameOf(3)))
                 .isFalse();
         assertThat(ProtocolErrorPhrase.clusterIdIn("a:1: cluster: it is 18446744073709551614 here, not 5"))
                 .hasValue(-2);

@@ -188,7 +188,7 @@ class DiskStateMachineLifecycleTest {
 
         machine.offersDigest = false;
         assertThat(a.verify(Cluster.PATIENCE).join().problems())
-                .containsExactly("node 2 cannot be compared: its DiskStateMachine does not implement digest()");
+                .containsExactly("member 2 cannot be compared: its DiskStateMachine does not implement digest()");
     }
 
     @Test
@@ -563,7 +563,7 @@ class DiskStateMachineLifecycleTest {
         moved.propose("two").join();
 
         String reason =
-                "node 2 has its state machine on the heap, and this DiskStateMachine does not implement snapshot";
+                "member 2 has its state machine on the heap, and this DiskStateMachine does not implement snapshot";
         assertThatThrownBy(() -> moved.snapshot().join()).hasMessageContaining(reason);
         assertThat(moved.verify(Cluster.PATIENCE).join().problems())
                 .singleElement()

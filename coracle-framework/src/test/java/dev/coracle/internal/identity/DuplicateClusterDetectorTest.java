@@ -115,7 +115,7 @@ class DuplicateClusterDetectorTest {
         String caller = cluster.start("b").raftAddress();
 
         String advice = "ignoreCluster set to \"" + first + "\"";
-        assertThat(stopText("a", asEver)).contains("node 2 of another cluster, at " + caller, advice);
+        assertThat(stopText("a", asEver)).contains("member 2 of another cluster, at " + caller, advice);
         assertThat(cluster.directory("a").resolve("founder." + first)).isEmptyFile();
         cluster.stop("b");
         assertThatThrownBy(() -> cluster.start("a", asEver)).hasMessageContaining(advice);
@@ -210,7 +210,7 @@ class DuplicateClusterDetectorTest {
         StartException refused =
                 catchThrowableOfType(StartException.class, () -> cluster.start("a", builder -> builder.join(other)));
         assertThat(refused.kind()).isEqualTo(StartException.Kind.CONTRADICTION);
-        assertThat(refused).hasMessageContaining("join: " + other + " belongs to another cluster than node 1");
+        assertThat(refused).hasMessageContaining("join: " + other + " belongs to another cluster than member 1");
 
         // Silence is no reason to refuse, nor is an address of another cluster beside one of its own.
         String silent = Cluster.freeAddresses(1).get(0);

@@ -70,7 +70,7 @@ class IdentityTest {
         refuses(
                 StartException.Kind.IDENTITY,
                 () -> cluster.startListed(members.get(2), members),
-                "node 3",
+                "member 3",
                 "emptied or replaced",
                 "join");
         // What it was told to do works.
@@ -89,7 +89,7 @@ class IdentityTest {
         until("both take part", () -> cluster.get("b").leader().isPresent());
         cluster.stop("b");
         delete(cluster.directory("b"));
-        refuses(StartException.Kind.IDENTITY, () -> cluster.startListed(members.get(1), members), "node 2");
+        refuses(StartException.Kind.IDENTITY, () -> cluster.startListed(members.get(1), members), "member 2");
     }
 
     @Test

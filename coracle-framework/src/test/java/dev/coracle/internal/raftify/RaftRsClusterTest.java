@@ -315,7 +315,7 @@ class RaftRsClusterTest {
         assertThatThrownBy(() -> cluster.start(
                         "other", builder -> builder.raftAddress(address).join(a.raftAddress())))
                 .isInstanceOf(StartException.class)
-                .hasMessageContaining("the address of node 2");
+                .hasMessageContaining("the address of member 2");
     }
 
     @Test

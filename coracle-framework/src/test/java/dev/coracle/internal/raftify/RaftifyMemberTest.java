@@ -333,7 +333,7 @@ class RaftifyMemberTest {
         try (GrpcClient network = GrpcClient.open(0, InsecureChannelCredentials.create())) {
             ChangeConfigResponse other = add(network, a, 2, "127.0.0.1:9");
             assertThat(other.resultType()).isEqualTo(ChangeConfigResultType.REJECTED);
-            assertThat(other.error()).contains("node 2 is a member at " + b.raftAddress());
+            assertThat(other.error()).contains("member 2 is registered at " + b.raftAddress());
             // Who asks twice is told yes twice.
             assertThat(add(network, a, 2, b.raftAddress()).error()).isEmpty();
         }

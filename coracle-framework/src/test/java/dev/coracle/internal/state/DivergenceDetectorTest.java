@@ -116,7 +116,7 @@ class DivergenceDetectorTest {
         assertThatThrownBy(() -> heartbeat(1, 2, 3))
                 .isInstanceOf(StateDivergedException.class)
                 .hasMessageStartingWith(
-                        "node 3 has applied different entries than node 1, with which a majority agrees: up to index 12 the"
+                        "member 3 has applied different entries than member 1, with which a majority agrees: up to index 12 the"
                                 + " hash of all entries is " + own + " here and " + leaders + " there. ");
     }
 
@@ -148,8 +148,8 @@ class DivergenceDetectorTest {
         assertThatThrownBy(() -> heartbeat(1, 2, 3))
                 .isInstanceOf(StateDivergedException.class)
                 .hasMessageStartingWith(
-                        "node 1 is the leader and has applied different entries than a majority of its cluster: up to index 5 ")
-                .hasMessageContaining("on node 3");
+                        "member 1 is the leader and has applied different entries than a majority of its cluster: up to index 5 ")
+                .hasMessageContaining("on member 3");
         // The others agree with the next leader, and nothing is held against them.
         for (int i = 0; i < 2 * DivergenceDetector.MAX_MISMATCH_HEARTBEATS; i++) {
             heartbeat(2, 3);
@@ -168,8 +168,8 @@ class DivergenceDetectorTest {
         }
         applyAll(2, 5);
         heartbeat(1, 2, 3, 4, 5);
-        assertThatThrownBy(() -> heartbeat(1, 4)).hasMessageStartingWith("node 4 ");
-        assertThatThrownBy(() -> heartbeat(1, 5)).hasMessageStartingWith("node 5 ");
+        assertThatThrownBy(() -> heartbeat(1, 4)).hasMessageStartingWith("member 4 ");
+        assertThatThrownBy(() -> heartbeat(1, 5)).hasMessageStartingWith("member 5 ");
         assertThatCode(() -> heartbeat(1, 2, 3)).doesNotThrowAnyException();
     }
 
@@ -185,7 +185,7 @@ class DivergenceDetectorTest {
         assertThatThrownBy(() -> heartbeat(1, 2))
                 .isInstanceOf(StateDivergedException.class)
                 .hasMessageStartingWith(
-                        "node 2 has applied different entries than node 1, its leader, and no majority confirms either");
+                        "member 2 has applied different entries than member 1, its leader, and no majority confirms either");
     }
 
     @Test
@@ -228,7 +228,7 @@ class DivergenceDetectorTest {
             }
         }
         heartbeat(1, 2, 3);
-        assertThatThrownBy(() -> heartbeat(1, 4, 5)).hasMessageStartingWith("node 1 is the leader");
+        assertThatThrownBy(() -> heartbeat(1, 4, 5)).hasMessageStartingWith("member 1 is the leader");
     }
 
     @Test
@@ -252,7 +252,7 @@ class DivergenceDetectorTest {
             }
             rounds++;
         }
-        assertThat(found).hasMessageStartingWith("node 3 ");
+        assertThat(found).hasMessageStartingWith("member 3 ");
         assertThat(rounds).isLessThan(12);
     }
 
@@ -309,7 +309,7 @@ class DivergenceDetectorTest {
         node(2).apply(40, 40);
         node(3).applyWrongly(40);
         heartbeat(1, 2, 3);
-        assertThatThrownBy(() -> heartbeat(1, 2, 3)).hasMessageStartingWith("node 3 ");
+        assertThatThrownBy(() -> heartbeat(1, 2, 3)).hasMessageStartingWith("member 3 ");
     }
 
     @Test

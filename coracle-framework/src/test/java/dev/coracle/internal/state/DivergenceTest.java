@@ -131,7 +131,7 @@ class DivergenceTest {
         StopReason reason = victim.stopped().get(30, TimeUnit.SECONDS);
         assertThat(reason.kind()).isEqualTo(StopReason.Kind.FAILED);
         assertThat(reason.text())
-                .startsWith("node " + damaged + " has applied different entries than node " + leader.id()
+                .startsWith("member " + damaged + " has applied different entries than member " + leader.id()
                         + ", with which a majority agrees: up to index ")
                 .contains("KEEP IT")
                 .endsWith("remove the member, and let it join again with an empty one");
@@ -159,7 +159,7 @@ class DivergenceTest {
         leader.propose("right").join();
         assertThat(leader.stopped().get(30, TimeUnit.SECONDS).text())
                 .startsWith(
-                        "node " + leader.id()
+                        "member " + leader.id()
                                 + " is the leader and has applied different entries than a majority of its cluster: up to index ");
         List<Raft<String, Long, Journal>> others =
                 rafts.stream().filter(raft -> raft != leader).toList();

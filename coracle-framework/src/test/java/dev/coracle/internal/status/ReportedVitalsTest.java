@@ -77,12 +77,12 @@ class ReportedVitalsTest {
         assertThat(MemberReport.problems(List.of(refusal)))
                 .containsExactly(
                         "no member has reported its status, so it is unknown whether the cluster works",
-                        "node 1 does not answer: refused");
+                        "member 1 does not answer: refused");
     }
 
     @Test
     void revealAMemberThatOnlyTheLeaderMisses() throws Exception {
         List<MemberReport> reports = List.of(report(1, OLDER + VITALS), report(2, OLDER), report(3, OLDER));
-        assertThat(MemberReport.problems(reports)).anyMatch(problem -> problem.startsWith("node 3 runs, but"));
+        assertThat(MemberReport.problems(reports)).anyMatch(problem -> problem.startsWith("member 3 runs, but"));
     }
 }

@@ -74,7 +74,8 @@ class SafeStopEvaluatorTest {
     @Test
     void anyHostOfAHealthyGroupMayGoButNoStranger() {
         ALL.forEach(host -> assertThat(check(host)).isEqualTo(new StopCheck(List.of(), List.of(), List.of())));
-        assertThat(check(9).restartRefusals()).containsExactly("node 9 is not a member; the members are [1, 2, 3]");
+        assertThat(check(9).restartRefusals())
+                .containsExactly("member 9 is not in the cluster; the members are [1, 2, 3]");
     }
 
     @Test
@@ -89,7 +90,7 @@ class SafeStopEvaluatorTest {
             assertThat(check(2).restartRefusals())
                     .singleElement()
                     .asString()
-                    .startsWith("the group \"carts\" needs 2 of its 3 voters, including node 2: node 3 ");
+                    .startsWith("the group \"carts\" needs 2 of its 3 voters, including member 2: member 3 ");
             assertThat(check(2).allowsNewVolume()).isFalse();
             assertThat(check(3).allowsNewVolume()).isTrue();
         }
@@ -139,7 +140,7 @@ class SafeStopEvaluatorTest {
                 .contains("would lose its majority permanently");
 
         stopped(2, 0);
-        assertThat(check(1).newVolumeRefusals()).singleElement().asString().contains("its last copy on node 1");
+        assertThat(check(1).newVolumeRefusals()).singleElement().asString().contains("its last copy on member 1");
         assertThat(check(2).allowsNewVolume()).isTrue();
     }
 
@@ -166,7 +167,7 @@ class SafeStopEvaluatorTest {
             assertThat(check.remarks()).singleElement().asString().startsWith("the cluster has only");
         }
         MemberReport joiner =
-                member(3, Member.Role.LEARNER, "node 3 does not vote yet: it is catching up with the leader");
+                member(3, Member.Role.LEARNER, "member 3 does not vote yet: it is catching up with the leader");
         assertThat(SafeStopEvaluator.ofMember(1, List.of(first, second, joiner)).allowsRestart())
                 .isFalse();
     }

@@ -204,7 +204,7 @@ class CertificateRolesTest {
         CertificateRoles byHost = new CertificateRoles(List.of("coracle:member", "a.example"));
         assertThat(byHost.maySpeakAs(3, "A.example:1").isAccepted()).isTrue();
         assertThat(byHost.maySpeakAs(3, "b.example:1").text())
-                .startsWith("the certificate is not that of node 3 at b.example:1: its alternative names are");
+                .startsWith("the certificate is not that of member 3 at b.example:1: its alternative names are");
         assertThat(byHost.maySpeakAs(3, "").isAccepted())
                 .as("a host that is not known yet")
                 .isTrue();

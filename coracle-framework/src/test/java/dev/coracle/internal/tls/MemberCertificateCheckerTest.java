@@ -60,7 +60,7 @@ class MemberCertificateCheckerTest {
         "member, 2030-01-01, [::1]:1,",
         "member, 2030-01-01, [0:0::0001%lo]:1,",
         "member, 2030-01-01, [::2]:1, does not name the host of [::2]:1",
-        "member, 2030-01-01, [::2]:1, is not that of node 1",
+        "member, 2030-01-01, [::2]:1, is not that of member 1",
         "chained, 2030-01-01, 127.0.0.1:1,",
         "chained, 2109-12-20, 127.0.0.1:1, CN=intermediate expires at 2110-01-01",
         "expired, 2020-12-01, 127.0.0.1:1,",

@@ -48,7 +48,7 @@ class DigestMessagesTest {
     void otherIndexesAndUnaskedMembersAreNotCompared() {
         assertThat(StateDigestComparison.of(Map.of(1L, done(5), 2L, done(6))).problems())
                 .containsExactly(
-                        "node 2 cannot be compared: it captured its state at another index; try again",
-                        "node 3 cannot be compared: it has just joined; try again");
+                        "member 2 cannot be compared: it captured its state at another index; try again",
+                        "member 3 cannot be compared: it has just joined; try again");
     }
 }

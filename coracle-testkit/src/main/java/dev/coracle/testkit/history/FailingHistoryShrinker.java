@@ -235,7 +235,7 @@ final class FailingHistoryShrinker<S extends @Nullable Object, I, O extends @Nul
                         .thenComparingInt(Operation::id))
                 .toList();
         List<String> explanation = new ArrayList<>();
-        explanation.add(before() + " No order is right, whether or not other operations took effect.");
+        explanation.add(before() + " No ordering is linearizable, whether or not other operations took effect.");
         explanation.addAll(furthest());
         for (OperationWithRetries<I, O> effect : OperationWithRetries.of(partition)) {
             if (!effect.possible && !effect.isStale() && wouldExplain(effect)) {

@@ -23,7 +23,7 @@
  * not linearizable: 2 of 2 operations are enough
  *   c1  10..20  |--|        write a -> ok
  *   c2  30..40        |--|  read -> null
- * The initial state is null. No order is right, whether or not other operations took effect.
+ * The initial state is null. No ordering is linearizable, whether or not other operations took effect.
  * The furthest that any gets: from null, write a -> ok, then not read -> null, since the answer there is a.
  * }</pre>
  *

@@ -63,7 +63,7 @@ class KnownHistoriesTest {
                 not linearizable: 2 of 4 operations are enough
                   c1  30..40  |--|        write 2 -> ok
                   c2  50..60        |--|  read -> 1
-                Before them the state was null or 1. No order is right, whether or not other operations took effect.
+                Before them the state was null or 1. No ordering is linearizable, whether or not other operations took effect.
                 The furthest that any gets: from null, write 2 -> ok, then not read -> 1, since the answer there is 2.""");
     }
 
@@ -76,7 +76,7 @@ class KnownHistoriesTest {
                 not linearizable: 2 of 2 operations are enough
                   c1  10..20  |--|        write 7 -> ok
                   c2  30..40        |--|  read -> null
-                The initial state is null. No order is right, whether or not other operations took effect.
+                The initial state is null. No ordering is linearizable, whether or not other operations took effect.
                 The furthest that any gets: from null, write 7 -> ok, then not read -> null, since the answer there is 7.""");
     }
 
@@ -90,7 +90,7 @@ class KnownHistoriesTest {
                 not linearizable: 2 of 4 operations are enough
                   c2  30..50  |-----|     add 1 -> 2
                   c3  40..60     |-----|  add 1 -> 2
-                Before them the state was 0 or 1. No order is right, whether or not other operations took effect.
+                Before them the state was 0 or 1. No ordering is linearizable, whether or not other operations took effect.
                 The furthest that any gets: from 1, add 1 -> 2, then not add 1 -> 2, since the answer there is 3.""");
     }
 
@@ -106,7 +106,7 @@ class KnownHistoriesTest {
                 not linearizable: 2 of 6 operations are enough
                   c2  35..45  |--|        append c -> ok
                   c1  50..60        |--|  read -> [a, b]
-                Before them the state was [] or [a]. No order is right, whether or not other operations took effect.
+                Before them the state was [] or [a]. No ordering is linearizable, whether or not other operations took effect.
                 The furthest that any gets: from [a], append b -> ok, append c -> ok, then not read -> [a, b], since the \
                 answer there is [a, b, c].""");
     }
@@ -129,7 +129,7 @@ class KnownHistoriesTest {
         wrongCounter("""
                 not linearizable: 1 of 3 operations is enough
                   c2  50..60  |--|  read -> 10
-                Before it the state was 0 or 5. No order is right, whether or not other operations took effect.
+                Before it the state was 0 or 5. No ordering is linearizable, whether or not other operations took effect.
                 The furthest that any gets: from 0, then not read -> 10, since the answer there is 0.""");
     }
 
@@ -155,7 +155,7 @@ class KnownHistoriesTest {
                 not linearizable: 2 of 2 operations are enough
                   c1  10..50  |--------|  add 5 -> 5
                   c1  30..40     |--|     add 5 -> 10
-                The initial state is 0. No order is right, whether or not other operations took effect.
+                The initial state is 0. No ordering is linearizable, whether or not other operations took effect.
                 The furthest that any gets: from 0, then not add 5 -> 10, since the answer there is 5.""");
     }
 
@@ -167,7 +167,7 @@ class KnownHistoriesTest {
         wrong("""
                 not linearizable: 1 of 3 operations is enough
                   c3  50..60  |--|  read -> 9
-                Before it the state was null or 1. No order is right, whether or not other operations took effect.
+                Before it the state was null or 1. No ordering is linearizable, whether or not other operations took effect.
                 The furthest that any gets: from null, then not read -> 9, since the answer there is null.
                 It would be right if c2's write 9 at 30, which certainly failed, had been done.""");
     }
@@ -256,7 +256,7 @@ class KnownHistoriesTest {
                   c1       30..40        |--|              write 2 -> ok
                   c2 @ n2  50..60              |--|        stale read -> 2
                   c3 @ n2  70..80                    |--|  stale read -> 1
-                The initial state is null. No order is right, whether or not other operations took effect.
+                The initial state is null. No ordering is linearizable, whether or not other operations took effect.
                 The furthest that any gets: from null, write 1 -> ok, write 2 -> ok, stale read -> 2, then not stale read \
                 -> 1, since the answer there is 2.""");
     }

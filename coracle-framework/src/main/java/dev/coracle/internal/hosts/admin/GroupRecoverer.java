@@ -144,7 +144,7 @@ public final class GroupRecoverer {
             requireNoMajority(metadata, best, lost, silent);
             if (!best.doubt().isEmpty()) {
                 throw new IllegalArgumentException("the best replica of \"" + group + "\", on "
-                        + MemberIds.nameOf(survivor) + ", " + best.doubt());
+                        + MemberIds.hostNameOf(survivor) + ", " + best.doubt());
             }
             plan = new RecoverGroupResponse(
                     new GroupRecovery(group, survivor, best.last().index(), lost, silent),
@@ -162,7 +162,7 @@ public final class GroupRecoverer {
         private long survivor(GroupMetadata metadata, List<Long> lost, HostZonesAndCapacities answers) {
             if (answers.leaderOf(metadata) != 0) {
                 throw new IllegalArgumentException(
-                        "\"" + group + "\" has a leader on " + MemberIds.nameOf(answers.leaderOf(metadata))
+                        "\"" + group + "\" has a leader on " + MemberIds.hostNameOf(answers.leaderOf(metadata))
                                 + ", and needs no recovery. Repair a replica that is damaged");
             }
             return facts.entrySet().stream()

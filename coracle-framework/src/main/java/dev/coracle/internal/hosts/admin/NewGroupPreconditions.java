@@ -37,7 +37,7 @@ final class NewGroupPreconditions {
         }
         answers.declarers(wanted.name()).forEach((host, declared) -> {
             if (declared.shards() != wanted.shards() || declared.traits().conflict(wanted.traits()) != null) {
-                throw new IllegalArgumentException(MemberIds.nameOf(host) + " declares \"" + wanted.name()
+                throw new IllegalArgumentException(MemberIds.hostNameOf(host) + " declares \"" + wanted.name()
                         + "\" with another type or number of shards; use another name");
             }
         });

@@ -47,13 +47,14 @@ public final class ReplicaRepair {
             LeaderRequestRouter route = metadata == null ? null : replicas.routeTo(metadata);
             ReplicaLifecycleManager lifecycle = replicas.lifecycle(group);
             if (metadata == null || replica == null || route == null || lifecycle == null) {
-                reply.failed(ReplyCallbackFactory.refused(MemberIds.nameOf(host) + " has no replica of that group"));
+                reply.failed(
+                        ReplyCallbackFactory.refused(MemberIds.hostNameOf(host) + " has no replica of that group"));
                 return;
             }
             String refusal = refusal(lifecycle, metadata);
             if (refusal != null) {
                 reply.failed(ReplyCallbackFactory.refused(
-                        "the replica of \"" + group + "\" on " + MemberIds.nameOf(host) + " " + refusal));
+                        "the replica of \"" + group + "\" on " + MemberIds.hostNameOf(host) + " " + refusal));
                 return;
             }
             Reply<VoidResult> removal = ReplyCallbackFactory.of(

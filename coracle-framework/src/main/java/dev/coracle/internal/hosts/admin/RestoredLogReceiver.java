@@ -111,7 +111,7 @@ public final class RestoredLogReceiver {
                 if (step == RestoreStep.ABORT) {
                     keys.forEach(this::end);
                 } else if (!stages.keySet().containsAll(keys)) {
-                    reply.failed(ReplyCallbackFactory.refused(MemberIds.nameOf(host)
+                    reply.failed(ReplyCallbackFactory.refused(MemberIds.hostNameOf(host)
                             + " has restarted or waited too long, and dropped the data that it had received"));
                     return;
                 }
@@ -134,7 +134,7 @@ public final class RestoredLogReceiver {
             Stage stage = piece.number == 0 && used.add(piece.key) ? open(piece.key) : stages.get(piece.key);
             if (stage == null || stage.pieces != piece.number) {
                 piece.reply.failed(ReplyCallbackFactory.refused(
-                        MemberIds.nameOf(host) + " has restarted, or has missed an earlier chunk"));
+                        MemberIds.hostNameOf(host) + " has restarted, or has missed an earlier chunk"));
             } else if (stage.log.hasSpace()
                     && stage.log.makeRoom(0, 2L * piece.data.length + HostWideReplicaStorage.SLACK_BYTES)) {
                 write(stage, piece);
@@ -149,7 +149,7 @@ public final class RestoredLogReceiver {
         } catch (IOException | StorageException | MalformedException | CodecException | RuntimeException e) {
             end(piece.key);
             piece.reply.failed(
-                    ReplyCallbackFactory.refused(MemberIds.nameOf(host) + " cannot store it: " + e.getMessage()));
+                    ReplyCallbackFactory.refused(MemberIds.hostNameOf(host) + " cannot store it: " + e.getMessage()));
         }
     }
 

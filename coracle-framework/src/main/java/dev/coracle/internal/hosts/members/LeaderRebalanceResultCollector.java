@@ -69,7 +69,7 @@ public final class LeaderRebalanceResultCollector {
                         error == null ? count : 0,
                         error == null || RpcClientUtils.foundNoConnection(error)
                                 ? null
-                                : "those of " + MemberIds.nameOf(host) + ": " + RpcClientUtils.text(error)));
+                                : "those of " + MemberIds.hostNameOf(host) + ": " + RpcClientUtils.text(error)));
     }
 
     private void end(int count, @Nullable String failure) {

@@ -158,7 +158,7 @@ final class MembershipPlanExecutor {
                         next.run();
                     } else {
                         reply.failed(ReplyCallbackFactory.refused("the new replica on "
-                                + MemberIds.nameOf(target.host()) + " is lagging: " + RpcClientUtils.text(error)));
+                                + MemberIds.hostNameOf(target.host()) + " is lagging: " + RpcClientUtils.text(error)));
                     }
                 });
     }

@@ -13,7 +13,7 @@ import dev.coracle.internal.bytes.ByteWriter;
  */
 public record FailedReplicaMove(long group, long host, String reason, boolean recent) {
     String describe() {
-        return "a recent move to " + MemberIds.nameOf(host) + " has failed, and will be retried later: " + reason;
+        return "a recent move to " + MemberIds.hostNameOf(host) + " has failed, and will be retried later: " + reason;
     }
 
     void write(ByteWriter out) {

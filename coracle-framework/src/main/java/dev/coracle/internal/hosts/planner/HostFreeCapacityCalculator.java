@@ -65,7 +65,7 @@ public final class HostFreeCapacityCalculator {
         GroupSize needed = needed(group, host);
         boolean ofDisk = !fitsDisk(group, host);
         long reservedBytes = (ofDisk ? reservedDiskBytes : reservedHeapBytes).getOrDefault(host, 0L);
-        return MemberIds.nameOf(host) + " has no capacity for "
+        return MemberIds.hostNameOf(host) + " has no capacity for "
                 + (ofDisk
                         ? text(needed.bytes()) + " on its disk: " + text(room.freeDiskBytes()) + " are free, and "
                                 + text(MIN_DISK_BYTES) + " must remain free"

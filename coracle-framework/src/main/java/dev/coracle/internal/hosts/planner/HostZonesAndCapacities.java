@@ -159,12 +159,14 @@ public record HostZonesAndCapacities(
     public @Nullable String refusal(long host, String type) {
         HostPlacementInfo profile = profiles.get(host);
         if (profile == null) {
-            return MemberIds.nameOf(host)
+            return MemberIds.hostNameOf(host)
                     + (older.contains(host) ? " " + Phrase.OLDER_HOST.words() : " does not answer");
         } else if (lacks(host, type)) {
-            return MemberIds.nameOf(host) + " has no type \"" + type + "\"";
+            return MemberIds.hostNameOf(host) + " has no type \"" + type + "\"";
         }
-        return profile.shortage().isEmpty() ? null : MemberIds.nameOf(host) + " has no capacity: " + profile.shortage();
+        return profile.shortage().isEmpty()
+                ? null
+                : MemberIds.hostNameOf(host) + " has no capacity: " + profile.shortage();
     }
 
     /**

@@ -86,11 +86,11 @@ public final class PlacementPlanner {
 
     private @Nullable String refusal(long host, String type) {
         if (!state.hosts().contains(host)) {
-            return MemberIds.nameOf(host) + " is not one of the voting hosts, which are " + state.hosts();
+            return MemberIds.hostNameOf(host) + " is not one of the voting hosts, which are " + state.hosts();
         }
         String refusal = hostInfo.refusal(host, type);
         if (refusal == null && loads.isFull(host)) {
-            return MemberIds.nameOf(host) + " has no capacity: it runs " + GroupCatalogueState.MAX_REPLICAS
+            return MemberIds.hostNameOf(host) + " has no capacity: it runs " + GroupCatalogueState.MAX_REPLICAS
                     + " replicas";
         }
         return refusal;
@@ -236,7 +236,7 @@ public final class PlacementPlanner {
         } else if (hostInfo.leaderOf(group) == 0) {
             refusal = "it has no leader";
         } else if (movesTo().getOrDefault(to, 0) >= MOVES_PER_HOST) {
-            refusal = MemberIds.nameOf(to) + " is receiving " + MOVES_PER_HOST + " replicas already; wait for them";
+            refusal = MemberIds.hostNameOf(to) + " is receiving " + MOVES_PER_HOST + " replicas already; wait for them";
         } else {
             refusal = refusalOf(group, to);
         }
@@ -373,7 +373,7 @@ public final class PlacementPlanner {
     }
 
     private String whyGone(long host) {
-        return MemberIds.nameOf(host)
+        return MemberIds.hostNameOf(host)
                 + (state.hosts().contains(host)
                         ? " lacks its type"
                         : hostInfo.members().contains(host) ? " no longer votes" : " was removed");

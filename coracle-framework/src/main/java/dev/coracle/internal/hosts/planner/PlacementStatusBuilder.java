@@ -84,8 +84,8 @@ public record PlacementStatusBuilder(GroupCatalogueState state, HostZonesAndCapa
         }
         return earlier.stream()
                 .reduce((first, second) -> second)
-                .map(last ->
-                        "an earlier move to " + MemberIds.nameOf(last.host()) + " was rolled back: " + last.reason())
+                .map(last -> "an earlier move to " + MemberIds.hostNameOf(last.host()) + " was rolled back: "
+                        + last.reason())
                 .orElse("");
     }
 
@@ -124,7 +124,7 @@ public record PlacementStatusBuilder(GroupCatalogueState state, HostZonesAndCapa
             if (!silent.isEmpty()
                     && !state.hosts().contains(host)
                     && survey.figuresOf(host).awaitsVote()) {
-                obstacles.add(MemberIds.nameOf(host) + " cannot become a voter or receive replicas while the hosts "
+                obstacles.add(MemberIds.hostNameOf(host) + " cannot become a voter or receive replicas while the hosts "
                         + silent + " do not answer. Start them, or run `cluster remove ID --lost` for each");
             }
         }

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * Provides the route to one group's leader, and the callback dispatcher, for requests that the application makes on a
  * host. The host need not have a replica of that group.
  */
-record HostRequestRouteProvider(LeaderRequestRouter route, ReplicaLifecycleManager lifecycle, DeferredRaftNodeReference host)
+record HostRequestRouteProvider(
+        LeaderRequestRouter route, ReplicaLifecycleManager lifecycle, DeferredRaftNodeReference host)
         implements RequestEntryPoint {
     @Override
     public <T extends @Nullable Object> RequestPromise<T> newPromise() {

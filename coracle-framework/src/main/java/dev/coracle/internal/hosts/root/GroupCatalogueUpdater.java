@@ -118,7 +118,7 @@ public final class GroupCatalogueUpdater {
             retry(deadlineNanos, reply, root.notRunning());
         } else {
             Failure alone = ReplyCallbackFactory.failure(
-                    Failure.Kind.NO_LEADER, MemberIds.nameOf(root.id()) + " cannot reach a majority of the hosts");
+                    Failure.Kind.NO_LEADER, MemberIds.hostNameOf(root.id()) + " cannot reach a majority of the hosts");
             node.read(
                     deadlineNanos,
                     ReplyCallbackFactory.of(

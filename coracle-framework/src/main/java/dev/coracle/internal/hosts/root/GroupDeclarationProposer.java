@@ -90,7 +90,7 @@ final class GroupDeclarationProposer {
         List<String> waits = lacking.entrySet().stream()
                 .map(each -> "its groups of the type \"" + each.getKey()
                         + "\" are created once a majority of the hosts has that" + " type; it is missing on "
-                        + each.getValue().stream().map(MemberIds::nameOf).collect(Collectors.joining(", ")))
+                        + each.getValue().stream().map(MemberIds::hostNameOf).collect(Collectors.joining(", ")))
                 .toList();
         return waits.isEmpty() ? List.of("not all declared groups exist yet: " + reason) : waits;
     }

@@ -92,7 +92,7 @@ final class HostReplacementGuard {
     }
 
     private String refuse(long former, List<String> groups) {
-        String text = MemberIds.nameOf(former) + " had this address, and "
+        String text = MemberIds.hostNameOf(former) + " had this address, and "
                 + ProtocolErrorPhrase.FORMER_HOST_NEEDED.words()
                 + ": "
                 + String.join(", ", groups.subList(0, Math.min(MAX_NAMED_GROUPS, groups.size())))

@@ -59,7 +59,8 @@ public final class LeaderBalancer {
                 .filter(group -> group.metadata().assignment() == null || group.leads())
                 .toList();
         if (own.isEmpty() && others.isEmpty() && !catalogue.state().groups().isEmpty()) {
-            reply.failed(ReplyCallbackFactory.refused(MemberIds.nameOf(host) + " runs no replica; ask a voting host"));
+            reply.failed(
+                    ReplyCallbackFactory.refused(MemberIds.hostNameOf(host) + " runs no replica; ask a voting host"));
             return;
         }
         LeaderRebalanceResultCollector balancing =

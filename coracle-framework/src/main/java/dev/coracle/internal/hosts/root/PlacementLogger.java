@@ -31,7 +31,7 @@ final class PlacementLogger {
             LOG.warn(
                     "group \"{}\": its move to {} was rolled back: {}",
                     group.name(),
-                    MemberIds.nameOf(group.target()),
+                    MemberIds.hostNameOf(group.target()),
                     reason);
         } else if (target != group.target()) {
             long bytes = answers.sizeOf(group).bytes();
@@ -39,7 +39,7 @@ final class PlacementLogger {
                     "group \"{}\": a move{} to {} has started, from the hosts {} to {}: {}",
                     group.name(),
                     bytes == 0 ? "" : " of " + HostFreeCapacityCalculator.text(bytes),
-                    MemberIds.nameOf(target),
+                    MemberIds.hostNameOf(target),
                     group.hosts(),
                     hosts,
                     reason);
@@ -82,7 +82,7 @@ final class PlacementLogger {
             LOG.info(
                     "group \"{}\": its move to {} completed after {} ms; its hosts are {}",
                     group.name(),
-                    MemberIds.nameOf(old.target()),
+                    MemberIds.hostNameOf(old.target()),
                     ageOfMove.toMillis(),
                     group.hosts(false));
         }

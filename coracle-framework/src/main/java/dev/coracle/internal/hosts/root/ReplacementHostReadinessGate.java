@@ -181,7 +181,7 @@ public final class ReplacementHostReadinessGate {
                 + (awaited.size() > 1 ? ", as in " + (awaited.size() - 1) + " more groups" : "") + ": ";
         String otherwise = "`cluster groups` and `cluster placement` show what it waits for";
         if (group.target() != 0) {
-            waitFor(lack + MemberIds.nameOf(group.target()) + " is receiving it");
+            waitFor(lack + MemberIds.hostNameOf(group.target()) + " is receiving it");
         } else {
             if (!reason.startsWith(lack)) {
                 reason = lack + otherwise;

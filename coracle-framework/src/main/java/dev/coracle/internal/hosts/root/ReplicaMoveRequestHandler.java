@@ -87,7 +87,7 @@ public final class ReplicaMoveRequestHandler {
                 () -> plan(() -> updater.state().withHosts(voters), reply, (planner, answers) -> {
                     for (long id : drained) {
                         if (updater.state().paused() && answers.answers(id)) {
-                            throw new IllegalArgumentException("moves are paused, so " + MemberIds.nameOf(id)
+                            throw new IllegalArgumentException("moves are paused, so " + MemberIds.hostNameOf(id)
                                     + " cannot be drained; run `cluster resume-moves` first");
                         }
                     }

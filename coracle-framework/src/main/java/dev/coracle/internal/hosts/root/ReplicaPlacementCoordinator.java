@@ -229,7 +229,8 @@ public final class ReplicaPlacementCoordinator {
     }
 
     private void update(HostedMembershipProtocol protocol) {
-        GroupMetadata group = state == null ? null : state.group(protocol.metadata().name());
+        GroupMetadata group =
+                state == null ? null : state.group(protocol.metadata().name());
         if (group != null && group.clusterId() == protocol.metadata().clusterId()) {
             protocol.onRow(group);
         }

@@ -106,7 +106,7 @@ public final class RootGroupMembershipPolicy extends ReservedIdMembershipPolicy 
                 ReplicaAssignment assignment = group.assignment();
                 if (assignment != null && assignment.replicas() > remainingVoters.size()) {
                     return "\"" + group.name() + "\" needs " + assignment.replicas() + " hosts, and without "
-                            + MemberIds.nameOf(id) + " there would be " + remainingVoters.size()
+                            + MemberIds.hostNameOf(id) + " there would be " + remainingVoters.size()
                             + ". Add a host first, or give its type fewer replicas. If the host's files are gone, run"
                             + " `cluster remove ID --lost`";
                 }
@@ -166,7 +166,7 @@ public final class RootGroupMembershipPolicy extends ReservedIdMembershipPolicy 
             for (long host : hosts) {
                 if (state.hosts().contains(host) && maybeEnd()) {
                     reply.failed(ReplyCallbackFactory.refused(
-                            "another request has promoted " + MemberIds.nameOf(host) + " meanwhile"));
+                            "another request has promoted " + MemberIds.hostNameOf(host) + " meanwhile"));
                 }
             }
             if (hosts.stream().allMatch(host -> state.groupsOn(host).isEmpty()) && maybeEnd()) {
@@ -198,14 +198,14 @@ public final class RootGroupMembershipPolicy extends ReservedIdMembershipPolicy 
         return notReleased(host, groups)
                 + ". Keep it running, and retry the request; `cluster placement` shows the moves. If a group"
                 + " cannot do without that replica, repair its other replicas or add a host; or promote "
-                + MemberIds.nameOf(host) + " to keep it. If its files are gone, run `cluster remove ID --lost`";
+                + MemberIds.hostNameOf(host) + " to keep it. If its files are gone, run `cluster remove ID --lost`";
     }
 
     static String notReleased(long host, List<GroupMetadata> groups) {
         String names =
                 groups.stream().limit(MAX_NAMED_GROUPS).map(GroupMetadata::name).collect(Collectors.joining(", "));
         String more = groups.size() > MAX_NAMED_GROUPS ? " and " + (groups.size() - MAX_NAMED_GROUPS) + " more" : "";
-        return MemberIds.nameOf(host) + " is a learner now, but these groups " + Phrase.STILL_DRAINING.words()
+        return MemberIds.hostNameOf(host) + " is a learner now, but these groups " + Phrase.STILL_DRAINING.words()
                 + " their replicas there yet: " + names + more;
     }
 }

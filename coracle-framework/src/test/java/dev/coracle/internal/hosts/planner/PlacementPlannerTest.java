@@ -240,7 +240,7 @@ class PlacementPlannerTest {
         settle();
         assertThat(shares()).containsExactly(0, 8, 8, 0, 8);
         assertThatThrownBy(() -> planner().move(catalogue.state().group("carts/0"), 2, 4))
-                .hasMessageContaining("node 4 has no capacity: it is full");
+                .hasMessageContaining("host 4 has no capacity: it is full");
     }
 
     @Test
@@ -437,7 +437,7 @@ class PlacementPlannerTest {
 
         PlacementPlan plan = planner().plan(Map.of());
         assertThat(plan.due()).isEmpty();
-        assertThat(plan.obstacles()).hasSize(2).allMatch(text -> text.contains("node 3 has no type"));
+        assertThat(plan.obstacles()).hasSize(2).allMatch(text -> text.contains("host 3 has no type"));
 
         addHosts("");
         settle();
@@ -473,7 +473,7 @@ class PlacementPlannerTest {
         follow();
         PlacementPlan plan = planner().plan(Map.of());
         assertThat(plan.due()).hasSize(6).allMatch(step -> step.expected().replicaOn(1) != null);
-        assertThat(plan.reasons()).containsValues("node 1 was removed", "the hosts' shares are uneven");
+        assertThat(plan.reasons()).containsValues("host 1 was removed", "the hosts' shares are uneven");
         apply(new Rearrange(plan.due()));
         assertThat(planner().plan(Map.of()).due()).isEmpty();
     }
@@ -528,7 +528,7 @@ class PlacementPlannerTest {
         assertThat(status().obstacles().toString())
                 .contains(
                         "\"orders\" has a move that cannot complete: it has no leader",
-                        "node 5 cannot become a voter or receive");
+                        "host 5 cannot become a voter or receive");
     }
 
     @Test

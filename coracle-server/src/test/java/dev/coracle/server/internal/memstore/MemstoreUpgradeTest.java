@@ -187,9 +187,9 @@ class MemstoreUpgradeTest {
         var second = versioned(2).join(addresses.get(0)).start();
         upgraded.put(2, second);
         boolean hasLevels = Released.hasLevels(version);
-        assertRefused(second, hasLevels ? "node 1 has application version 0" : "the leader, node 1");
+        assertRefused(second, hasLevels ? "1 has application version 0" : "the leader, member 1");
         Await.until("the new member leads", () -> succeeds(second.transferLeadership(2)));
-        assertRefused(second, hasLevels ? "node 1 has application version 0" : "node 1 has Coracle level");
+        assertRefused(second, hasLevels ? "member 1 has application version 0" : "member 1 has Coracle level");
 
         assertThat(toggleOld(1)).isEqualTo("done");
         versioned(1).start().close();
@@ -244,7 +244,7 @@ class MemstoreUpgradeTest {
             Await.until(
                     "a deletion is accepted", () -> succeeds(upgraded.get(id).propose(DELETE)));
         } else {
-            assertRefused(upgraded.get(id), "node 3 has Coracle level 1");
+            assertRefused(upgraded.get(id), "3 has Coracle level 1");
         }
     }
 

@@ -88,14 +88,14 @@ class StatusPageBrowserTest {
         third.close();
         browser.awaitText("#headline", "Degraded, survives no failure");
         browser.awaitText(".member[data-key='3'][data-severity=critical]", "No answer");
-        browser.awaitText("#events", "node 3 stopped answering");
+        browser.awaitText("#events", "member 3 stopped answering");
         join(3);
-        browser.awaitText("#events", "node 3 is back");
+        browser.awaitText("#events", "member 3 is back");
         browser.awaitText("#headline", HEALTHY);
         assertThat(browser.run("return getSelection().toString()")).isEqualTo(addresses.get(1));
 
         signal("STOP", first);
-        browser.awaitText("#headline", "No status from node 1");
+        browser.awaitText("#headline", "No status from member 1");
         assertThat(browser.text("#members")).contains("Unknown").doesNotContain("Healthy", "leads");
         signal("CONT", first);
         browser.awaitText("#headline", HEALTHY);

@@ -118,7 +118,7 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone, bool
         // On a multi-group host, the message names the host instead of the replica. The host's ID is the lower 32 bits
         // of the replica's member ID.
         String owner =
-                hosted ? "host " + Integer.toUnsignedString((int) member) : "node " + Long.toUnsignedString(member);
+                hosted ? "host " + Integer.toUnsignedString((int) member) : "member " + Long.toUnsignedString(member);
         return "the heap of " + owner + " has " + sizeOf(heap.maxBytes())
                 + ", of which "
                 + (hosted ? "half is left to its other groups, and " : "")

@@ -39,7 +39,7 @@ public final class RequestFormatter {
             return "limit keys and leases to " + change.limits().liveBytes() + " bytes, and the history to "
                     + change.limits().historyBytes();
         } else if (request instanceof Request.Advertise advertise) {
-            return "advertise " + of(ByteString.copyFromUtf8(advertise.text())) + " for node "
+            return "advertise " + of(ByteString.copyFromUtf8(advertise.text())) + " for member "
                     + Long.toUnsignedString(advertise.member());
         } else if (request instanceof Request.Partial partial) {
             return "a command of a later version, with " + partial.unknown();

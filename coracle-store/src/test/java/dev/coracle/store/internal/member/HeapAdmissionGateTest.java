@@ -108,7 +108,7 @@ class HeapAdmissionGateTest {
                         .withLease(LEASE)))) {
             assertThatThrownBy(() -> run(growth))
                     .hasMessageStartingWith(StoreErrorMessagePrefix.FULL.words())
-                    .hasMessageContainingAll("node 2", "8388608 bytes", "-Xmx");
+                    .hasMessageContainingAll("member 2", "8388608 bytes", "-Xmx");
         }
         run(new Request.Renew(LEASE));
         run(write(put(0, 10_000)));
@@ -216,7 +216,7 @@ class HeapAdmissionGateTest {
         Request huge = write(nested(3, 0));
         assertThatThrownBy(() -> run(huge))
                 .hasMessageStartingWith(StoreErrorMessagePrefix.FULL.words())
-                .hasMessageContainingAll("node 2", "split");
+                .hasMessageContainingAll("member 2", "split");
         gate.setBudgets(List.of(budget(1, 1024, false)), true);
         assertThat(isHeldBack(huge)).isFalse();
     }
@@ -325,7 +325,7 @@ class HeapAdmissionGateTest {
 
         apply(new Request.SetLimits(new StoreLimits(1L << 30, 100_000)));
         assertThat(machine.capacity().growthRefused()).isFalse();
-        assertThat(machine.warnings()).singleElement().asString().contains("1024 MiB is too large", "node 2");
+        assertThat(machine.warnings()).singleElement().asString().contains("1024 MiB is too large", "member 2");
     }
 
     @ParameterizedTest

@@ -185,7 +185,7 @@ final class PoisonRequestScenario<C, R extends @Nullable Object> {
     }
 
     private void fatalQuery(boolean repeatLostQueries) {
-        processes.note("a query ends the process wherever it runs");
+        processes.note("a query crashes every process that runs it");
         RaftClient<RequestIdEnvelope<C>, RequestIdEnvelope<R>> client = senders.openClient(repeatLostQueries);
         CompletableFuture<?> fatal =
                 client.query(application.emptyQuery(host -> hang(Objects.requireNonNull(host.process()))), TIMEOUT);

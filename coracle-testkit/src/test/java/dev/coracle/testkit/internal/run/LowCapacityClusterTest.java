@@ -139,7 +139,7 @@ class LowCapacityClusterTest {
         hosts.join(new Room(AMPLE, 64));
         ask(HostClient::pauseMoves);
         hosts.lose(2);
-        awaitObstacle("has 2 of its 3 replicas on hosts that can keep them: node 4 has no capacity for");
+        awaitObstacle("has 2 of its 3 replicas on hosts that can keep them: host 4 has no capacity for");
         awaitCopyOn(hosts.join(new Room(AMPLE, AMPLE)));
     }
 
