@@ -37,10 +37,14 @@ import java.util.stream.Collectors;
 
 /** The hosts and the client of one version for {@link Account}. It runs on the jars of a release and on those of this build. */
 public final class AccountParticipant implements Side, AutoCloseable {
+    /** A wait may span a restart of all hosts. */
+    private static final Duration WAIT_TIMEOUT = Duration.ofMinutes(4);
+
     private final Map<String, RaftHost> hostsByAddress = new HashMap<>();
     private final List<Event<Booking>> published = new CopyOnWriteArrayList<>();
     private volatile CompletableFuture<Boolean> mayPublish = CompletableFuture.completedFuture(true);
     private final Map<String, String> taskKeysByAccount = new ConcurrentHashMap<>();
+    private final Map<String, CompletableFuture<Account>> waitsByAccount = new HashMap<>();
     private boolean hasTasks;
     private HostClient client;
 
@@ -112,6 +116,23 @@ public final class AccountParticipant implements Side, AutoCloseable {
             case "task key" -> {
                 return taskKeysByAccount.getOrDefault(order[1], "");
             }
+            case "enable index" -> hostedType = hostedType.index("cents");
+            case "search" -> {
+                return String.join(
+                        ",",
+                        accounts()
+                                .where("cents", Long.parseLong(order[1]))
+                                .list("", 1000)
+                                .join()
+                                .keys());
+            }
+            case "begin wait" -> {
+                long cents = Long.parseLong(order[2]);
+                waitsByAccount.put(order[1], account(order[1]).await(state -> state.cents() == cents, WAIT_TIMEOUT));
+            }
+            case "end wait" -> {
+                return String.valueOf(waitsByAccount.remove(order[1]).join().cents());
+            }
             case "retry" -> {
                 for (String id : admin().parked("", 100).join().keys()) {
                     admin().repeat(id).join();
@@ -179,7 +200,11 @@ public final class AccountParticipant implements Side, AutoCloseable {
     }
 
     private EntityRef<Account> account(String key) {
-        return Entities.of(client, Account.TYPE).of(key);
+        return accounts().of(key);
+    }
+
+    private Entities<Account> accounts() {
+        return Entities.of(client, Account.TYPE);
     }
 
     private EntityAdmin admin() {

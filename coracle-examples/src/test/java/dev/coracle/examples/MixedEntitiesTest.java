@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.Consistency;
 import dev.coracle.HostClient;
+import dev.coracle.Member;
 import dev.coracle.StartException;
 import dev.coracle.commands.ClusterCommand;
 import dev.coracle.effects.Once;
@@ -35,7 +36,8 @@ import picocli.CommandLine;
 /**
  * Hosts of a release and of this version run two shards of entities. Each version leads one shard, serves the other's client, and exchanges
  * messages with the other shard. The leaders then swap, and finish each other's parked work, blocked messages, tasks and events. Finally all hosts
- * are upgraded and rolled back, and the release finishes the work that this version has left.
+ * are upgraded and rolled back, and the release finishes the work that this version has left. If the release has searches, both versions also
+ * maintain one index, search it, and wait for changes throughout.
  */
 @Tag("long")
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -57,6 +59,7 @@ class MixedEntitiesTest {
     private HostClient operator;
     private int keys;
     private boolean hasTasks;
+    private boolean hasSearches;
 
     /** The accounts that have a pending task. */
     private final List<String> depositors = new ArrayList<>();
@@ -157,6 +160,54 @@ class MixedEntitiesTest {
         assertThat(released.perform("rows", pairs.get(0).payee)).isEqualTo("[3, 64, 32, 1]");
     }
 
+    static List<Path> releasesWithRevisions() throws IOException {
+        return Released.since("ae09dae9");
+    }
+
+    /** The two versions take turns to deploy the revisions of {@link Parcels} on one directory. */
+    @ParameterizedTest
+    @MethodSource("releasesWithRevisions")
+    @NeedsReleases
+    void eachVersionContinuesTheRevisionsAndIndexesOfTheOther(Path version) throws Exception {
+        startRelease(version, ParcelParticipant.class);
+        try (ParcelParticipant parcels = new ParcelParticipant()) {
+            deployInTurn(released, parcels, folder.resolve("release first").toString());
+            deployInTurn(parcels, released, folder.resolve("release second").toString());
+        }
+    }
+
+    private void deployInTurn(Side first, Side second, String directory) throws Exception {
+        String address = addresses.get(0);
+        for (int revision = 1; revision <= 3; revision++) {
+            Side side = revision == 2 ? second : first;
+            side.perform("start", address, directory, "V" + revision);
+            side.perform("accept", revision + "-ann", "ann");
+            side.perform("accept", revision + "-bob", "bob");
+            side.perform("stop");
+        }
+
+        second.perform("start and publish", address, directory);
+        assertThat(second.perform("events", "6").split(","))
+                .containsExactly(
+                        "1-ann 2000000",
+                        "1-bob 2000000",
+                        "2-ann 2000000",
+                        "2-bob 2000000",
+                        "3-ann 2000000",
+                        "3-bob 2000000");
+        second.perform("send", "1-ann");
+        second.perform("accept", "4-ann", "ann");
+        second.perform("stop");
+
+        for (Side side : List.of(first, second)) {
+            side.perform("start", address, directory, "V3");
+            assertThat(side.perform("search status", "SENT")).isEqualTo("[1-ann 2000001]");
+            assertThat(side.perform("search customer", "ann"))
+                    .isEqualTo("[1-ann 2000001, 2-ann 2000000, 3-ann 2000000, 4-ann 2000000]");
+            side.perform("stop");
+        }
+    }
+
     static Stream<Path> releasesWithoutSearches() throws IOException {
         return releases().stream().filter(version -> version.endsWith("9e2ff4b3") || version.endsWith("ead0210e"));
     }
@@ -182,12 +233,14 @@ class MixedEntitiesTest {
 
     /** Starts hosts 1 and 3 on the release. Host 2 starts with an empty directory on either version. */
     private void startCluster(Path version, boolean isSecondHostCurrent) throws Exception {
-        process = Released.start(version, AccountParticipant.class);
-        released = Side.in(process);
-        assertThat(released.perform("origin")).contains("/" + version.getFileName() + "/");
+        startRelease(version, AccountParticipant.class);
         hasTasks = Released.isAtLeast(version, "ead0210e");
         if (hasTasks) {
             onBothSides("enable tasks");
+        }
+        hasSearches = Released.isAtLeast(version, "ae09dae9");
+        if (hasSearches) {
+            onBothSides("enable index");
         }
         start(released, 1, "", 0);
         start(isSecondHostCurrent ? current : released, 2, addresses.get(0), 0);
@@ -198,6 +251,12 @@ class MixedEntitiesTest {
                 .requestTimeout(PATIENCE)
                 .open();
         Await.until("three replicas", () -> operator.placement().join().isSettled());
+    }
+
+    private void startRelease(Path version, Class<? extends Side> participant) throws Exception {
+        process = Released.start(version, participant);
+        released = Side.in(process);
+        assertThat(released.perform("origin")).contains("/" + version.getFileName() + "/");
     }
 
     private void awaitYield() throws Exception {
@@ -247,6 +306,11 @@ class MixedEntitiesTest {
         }
         awaitParked(pairs);
         allPairs.addAll(pairs);
+        if (hasSearches) {
+            for (Pair pair : pairs) {
+                onBothSides("begin wait", pair.payer, "423");
+            }
+        }
         if (hasTasks) {
             startTask(newKey(0), current);
             startTask(newKey(1), released);
@@ -287,6 +351,9 @@ class MixedEntitiesTest {
                 assertThat(side.perform("use keys", pair.payer)).isEqualTo(KEPT_RESULTS);
                 assertThat(side.perform("rows", pair.payer)).endsWith(" [payee:" + pair.payee + "]");
                 assertThat(side.perform("rows", pair.payee)).isEqualTo("[64, 32, 1] []");
+                if (hasSearches) {
+                    assertThat(side.perform("end wait", pair.payer)).isEqualTo("423");
+                }
             }
             assertEventsMatchBookings(pair.payer);
             assertEventsMatchBookings(pair.payee);
@@ -304,6 +371,17 @@ class MixedEntitiesTest {
         for (Side side : List.of(released, current)) {
             Await.until(
                     key + " is " + expected, () -> side.perform("describe", key).equals(expected));
+            if (hasSearches) {
+                awaitIndexes();
+                String cents = expected.substring(0, expected.indexOf(' '));
+                assertThat(side.perform("search", cents).split(",")).contains(key);
+            }
+        }
+    }
+
+    private void awaitIndexes() {
+        for (Member host : operator.members().join()) {
+            ParcelParticipant.awaitIndexes(() -> operator.status(host).join());
         }
     }
 
