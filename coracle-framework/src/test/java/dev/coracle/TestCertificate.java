@@ -18,10 +18,13 @@ public record TestCertificate(String certificate, String key) {
      * @param names the alternative names, as keytool takes them
      */
     public static TestCertificate generate(Path directory, String name, String kind, String names) throws Exception {
+        return generate(directory, name, "-validity 2 -keyalg " + kind + " -ext san=" + names);
+    }
+
+    /** Generates a key and a certificate with the given options of keytool. */
+    static TestCertificate generate(Path directory, String name, String options) throws Exception {
         Path store = directory.resolve(name + ".p12");
-        String options =
-                "-genkeypair -alias node -validity 2 -keyalg " + kind + " -dname CN=" + name + " -ext san=" + names;
-        Keytool.run(store, PASSWORD, options.split(" "));
+        Keytool.run(store, PASSWORD, ("-genkeypair -alias node -dname CN=" + name + " " + options).split(" "));
         KeyStore keys = KeyStore.getInstance(store.toFile(), PASSWORD.toCharArray());
         return new TestCertificate(
                 pem("CERTIFICATE", keys.getCertificate("node").getEncoded()),

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Instant;
+import java.util.UUID;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -86,6 +87,35 @@ class TlsFilesTest {
                 assertThat(client.propose("+1").join()).isEqualTo(2);
             }
         }
+    }
+
+    /** These are the options and the layout of {@code tls init} in release ae09dae9, so they must not change. */
+    @Test
+    void membersAndClientsAcceptTheSharedFileOfARelease() throws Exception {
+        TestCertificate shared = TestCertificate.generate(
+                directory,
+                "coracle-" + new UUID(1, 2),
+                "-keyalg EC -groupname secp256r1 -ext san=dns:localhost,ip:127.0.0.1 -ext bc:critical=ca:false"
+                        + " -startdate -1d -validity 36525");
+        Path file = file("cluster.pem", shared.key() + shared.certificate());
+        try (var founder = member(file).start();
+                var joiner = member(file).join(founder.raftAddress()).start();
+                RaftClient<String, Long> client = RaftClient.builder(Codec.utf8(), Codec.int64())
+                        .addresses(joiner.raftAddress())
+                        .requestTimeout(Cluster.PATIENCE)
+                        .tlsFile(file)
+                        .open()) {
+            assertThat(joiner.propose("+1").join()).isEqualTo(1);
+            assertThat(client.propose("+1").join()).isEqualTo(2);
+        }
+    }
+
+    private static RaftBuilder<String, Long, Stock> member(Path sharedFile) {
+        return Raft.builder(new Stock(), Codec.utf8(), Codec.int64())
+                .raftAddress("127.0.0.1:0")
+                .inMemory()
+                .requestTimeout(Cluster.PATIENCE)
+                .tlsFile(sharedFile);
     }
 
     @Test
