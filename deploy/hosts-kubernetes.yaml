@@ -150,7 +150,7 @@ spec:
             httpGet: {path: /actuator/health/readiness, port: web}
             timeoutSeconds: 5
           # There is no CPU limit, because throttling would delay heartbeats.
-          # The memory is the heap plus 1 GiB, which covers 256 entity shards; see docs/guide/entities-sizing.md.
+          # The memory is the heap plus 1 GiB, which covers 256 entity shards; see docs/guide/sizing.md.
           resources:
             requests: {cpu: 500m, memory: 2Gi}
             limits: {memory: 2Gi}

@@ -45,7 +45,7 @@ class ManualExamplesTest {
             "Deliveries",
             "docs/guide/state-machines.md",
             "Warehouse",
-            "docs/guide/threads.md",
+            "docs/guide/embedding.md",
             "Unloading");
 
     @TempDir

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Compiles the manual's S3 target, and runs it with the AWS SDK against a local server. */
 @Tag("slow")
 class S3BackupExampleTest {
-    static final String PAGE = "docs/guide/backups-in-s3.md";
+    static final String PAGE = "docs/guide/scheduled-backups.md";
 
     private static final String FACTORY = """
 
