@@ -25,6 +25,14 @@ import picocli.CommandLine;
 /**
  * The parts of a torture (fault injection) run that are needed only when it tests multi-group hosts. These parts are
  * remote clients, a bank workload, and checks of the hosts' shared logs.
+ *
+ * <p>The hosts also run a bank of state machines, with transfers, holds and retried requests. At the end, the total
+ * balance must be exact, and the published bookings must add up to each account's balance.
+ *
+ * <p>With {@code --entities}, the map consists of entities, and the bank is that of {@code demo bank}, with a random
+ * fee in each process. Payers retry each request until they know its outcome. Each account must then have exactly the
+ * balance and the bookings that follow from those responses, so a single lost or duplicated call, timer or message
+ * fails the run. Old idempotency keys must return their original responses, and all replicas must have equal rows.
  */
 final class MultiGroupTortureSupport implements AutoCloseable {
     /** The option that makes the {@code torture} command run as a host process. The host's arguments follow it. */

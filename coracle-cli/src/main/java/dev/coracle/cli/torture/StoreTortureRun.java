@@ -11,6 +11,23 @@ import java.util.function.Consumer;
 
 /**
  * A torture run against the store. It starts, kills and pauses members and lock holders, and then checks their reports.
+ *
+ * <p>The clients take a lock, compete in an election and watch all keys. Each round kills or pauses a holder between
+ * its call of {@code isValid()} and its write to a resource that checks fencing tokens. Every second round also kills
+ * or pauses members. The run checks that:
+ *
+ * <ul>
+ *   <li>no two holds are valid at the same time by the machine's monotonic clock, and fencing tokens increase;
+ *   <li>the late write after a long pause reaches the resource and is refused;
+ *   <li>with leases of 2 s, a killed holder's lock is free within 10 s of the kill or of the members' return;
+ *   <li>watches have no gaps or duplicates;
+ *   <li>the histories of a map and a counter are linearizable.
+ * </ul>
+ *
+ * <p>Each member has a heap of 128 MiB, and the run fails if a member exhausts its heap. A load of 2,000 waiters and
+ * 5,000 watches must survive the faults. Some etcd clients request large responses and never read them, which must not
+ * block any other client. At the end, the store is filled until it refuses to grow, a member receives it as a snapshot,
+ * and the store is emptied.
  */
 final class StoreTortureRun implements TortureRun {
     private static final Duration CALM_TIMEOUT = Duration.ofMinutes(1);

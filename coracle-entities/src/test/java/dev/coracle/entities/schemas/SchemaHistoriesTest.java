@@ -11,7 +11,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the {@link HistoryRun}s that {@code coracle.seed} (the first seed) and {@code coracle.seeds} (their number) select. */
+/**
+ * Runs the {@link HistoryRun}s that {@code coracle.seed} (the first seed) and {@code coracle.seeds} (their number)
+ * select.
+ *
+ * <p>Each run deploys a history of two to six releases on one in-process shard, with rollbacks, reused names, and
+ * declarations that are forgotten or deleted too early. It compares states, rows, commands, results, timers, tasks,
+ * events, backups and imports with {@code HistoryModel}, which converts each value in each release. A third of the
+ * histories always use revisions, a third adopt them, and a third never do.
+ */
 @Tag("slow")
 class SchemaHistoriesTest {
     @Test

@@ -17,7 +17,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/** Runs seeds of {@link SchemaRun}, on the product and on copies with a planted bug. */
+/**
+ * Runs seeds of {@link SchemaRun}, on the product and on copies with a planted bug.
+ *
+ * <p>The simulation generates and compiles six versions of an application, each with random changes to its records,
+ * enum and tables ({@code RandomVersion}). Twenty consecutive seeds share their versions. The operator
+ * ({@code SchemaRun}) upgrades, rolls back, migrates, deletes declarations, restores backups, and tries releases that
+ * lack a declaration. Meanwhile, hosts crash, move replicas and lose their disks, and clients of all deployed versions
+ * call and retry. A third of the seeds begin with hosts and clients that imitate release 9e2ff4b3.
+ */
 class SchemaSimulationTest {
     private static final int MAX_SEEDS = 100;
     private static final List<Mutant> BUGS = List.of(

@@ -27,6 +27,22 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
+/**
+ * Takes two entity types, with two shards each, through the bank's operations and faults.
+ *
+ * <p>The two types send each other messages, and the operator deletes and recreates the shards of one type. Hosts and
+ * clients call every public method. The handlers ({@code Rules}) are random, differ between hosts, and throw exceptions
+ * after they have written. Older releases cannot decode some commands. In a third of the seeds, the shards have
+ * capacity for only a few messages, and fill each other's inboxes.
+ *
+ * <p>Each run of a handler records its reads and writes. When a replica applies the handler's batch, the audit replays
+ * them on a model. Every response must match a state that the model had during the request, and the rows of all
+ * replicas must be equal. {@code Promise} lists all checks. A loss is tolerated only after a reported gap, recovery,
+ * deletion or drop, and only for effects that were leaving a shard.
+ *
+ * <p>The commands also start, replace and cancel tasks of two types. One type is retried and then runs a fallback, and
+ * the other is parked for the operator.
+ */
 class EntitySimulationTest {
     private static final int MAX_SEEDS = 100;
 

@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Creates the on-disk state machines of one cluster, counts their checkpoints, and checks that the members use these
  * state machines correctly. This class also tracks which hosts still run an in-memory state machine.
+ *
+ * <p>A quarter of the seeds migrate from the heap to disk in a rolling upgrade. Two thirds of the seeds have a mistake
+ * in {@code checkpoint} or {@code neverChanges}, which must be harmless.
  */
 public final class DiskStateMachineFactory {
     /**

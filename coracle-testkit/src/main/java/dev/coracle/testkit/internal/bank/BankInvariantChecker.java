@@ -28,6 +28,21 @@ import org.jspecify.annotations.Nullable;
 /**
  * Checks the simulated bank's invariant: no money is created or lost, and every event is delivered. A loss is allowed
  * only if an administrative operation or the cluster's status has reported it. Thread-safe.
+ *
+ * <p>Each report excuses these losses:
+ *
+ * <ul>
+ *   <li>A restore: whatever the group booked after the backup began.
+ *   <li>A recovery: whatever the group booked after the index in the report, and a missing event or settlement for a
+ *       booking that was never committed.
+ *   <li>A gap in the messages: the unsettled messages from that sender to that recipient. Groups that were restored
+ *       from the same point in time must have no gap.
+ *   <li>A deletion: the group's money, and the events, messages and timers that the deletion lists. If the deletion
+ *       could not list them, or its response was lost, all of the group's effects.
+ *   <li>Dropped events: the events with the reported IDs.
+ *   <li>A warning that effects differ from the log: the payments that the group booked while an incompatible release
+ *       was deployed.
+ * </ul>
  */
 final class BankInvariantChecker implements AdminOperationListener {
     /** A deleted group, with the pending effects that the deletion reported as dropped. */

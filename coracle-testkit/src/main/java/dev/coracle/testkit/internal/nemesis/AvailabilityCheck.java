@@ -19,6 +19,9 @@ import java.util.function.LongConsumer;
  * Checks that a healthy majority can commit writes while other hosts are broken ({@link Invariant#MAJORITY_SERVES}).
  * Each such check is called a trial. A trial repairs just enough voters to form a majority, and the links between those
  * voters. It leaves the other hosts broken, and sends writes until one succeeds.
+ *
+ * <p>A trial follows about one fault in ten. During a membership change, it heals a majority of each configuration in
+ * use.
  */
 public final class AvailabilityCheck {
     /** The number of election timeouts within which a healthy majority must complete a write. */

@@ -24,6 +24,10 @@ import java.util.stream.IntStream;
  * A simulation run, for one seed, in which an operator performs the documented administrative operations while an
  * application is running. In this run, a {@code FaultAndOperationFilter} selects administrative operations instead of
  * client requests.
+ *
+ * <p>Half of the incompatible releases keep their application version, and get new replicas through a new volume, or
+ * through repairs and moves. Those replicas must not become ready if their effects contradict the log. A third of the
+ * deletions follow a returned message whose receipt was lost.
  */
 public final class AdminOperationsSimulation implements SeededSimulationRun {
     private static final int ROUNDS = 2;

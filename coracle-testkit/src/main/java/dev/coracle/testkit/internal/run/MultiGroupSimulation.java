@@ -43,6 +43,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * Simulates a cluster of multi-group hosts for one seed. Each group and each shard has its own {@link Workload},
  * clients and checkers.
+ *
+ * <p>A run has one group and a few shards, or many shards in one seed of forty. Small segments make the shared log
+ * write a summary every few dozen commands. One seed in eight keeps the default snapshot limits, and another one in
+ * eight gives the hosts a tiny heap. Every fault for members also applies to hosts, where it targets a random group,
+ * except that no group moves back from disk to the heap.
+ *
+ * <p>After the faults, some seeds send a {@code PoisonRequestScenario} to one group. A third of the seeds end with
+ * {@code HostDisasterScenarios}, which may bootstrap a new cluster from a backup or a survivor. A third of the
+ * remaining seeds end with {@code RollingMaintenance}, which restarts hosts or replaces their volumes, guided only by
+ * readiness and {@code canStop}.
  */
 public final class MultiGroupSimulation<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         implements SeededSimulationRun {
