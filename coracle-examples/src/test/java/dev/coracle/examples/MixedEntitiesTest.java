@@ -78,6 +78,7 @@ class MixedEntitiesTest {
     }
 
     @ParameterizedTest
+    @Tag("every-commit")
     @MethodSource("releases")
     @NeedsReleases
     void eachVersionFinishesTheWorkOfTheOther(Path version) throws Exception {
@@ -166,6 +167,7 @@ class MixedEntitiesTest {
 
     /** The two versions take turns to deploy the revisions of {@link Parcels} on one directory. */
     @ParameterizedTest
+    @Tag("every-commit")
     @MethodSource("releasesWithRevisions")
     @NeedsReleases
     void eachVersionContinuesTheRevisionsAndIndexesOfTheOther(Path version) throws Exception {
