@@ -72,8 +72,8 @@ spec:
     metadata:
       labels: {app: shop}
     spec:
-      # Spring completes its requests for up to 30 seconds. The host waits up to 20 seconds for its running tasks
-      # (coracle.host.task-handover-timeout), transfers its leaderships and closes its log.
+      # The host waits up to 20 seconds for its running tasks (coracle.host.task-handover-timeout), and transfers its
+      # leaderships. Spring then completes its requests for up to 30 seconds, and closes the host.
       terminationGracePeriodSeconds: 80
       # The environment variables of services whose names begin with "coracle" would be mistaken for settings.
       enableServiceLinks: false
