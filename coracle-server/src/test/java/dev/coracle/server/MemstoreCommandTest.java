@@ -155,7 +155,7 @@ class MemstoreCommandTest {
         Process process = start("--raft-addr", "127.0.0.1:0", "--max-state-bytes", "100", "--exit-with-parent");
         String web = ready(process).group(3);
         assertThat(put(web + "/store/1/long-enough-for-the-limit")).isEqualTo("OK");
-        assertThat(put(web + "/store/2/x")).startsWith("the state takes 105 bytes of memory, at most 100 are allowed");
+        assertThat(put(web + "/store/2/x")).startsWith("the state takes 129 bytes of memory, at most 100 are allowed");
         HttpRequest delete =
                 HttpRequest.newBuilder(URI.create(web + "/store/1")).DELETE().build();
         assertThat(send(delete)).isEqualTo("OK");

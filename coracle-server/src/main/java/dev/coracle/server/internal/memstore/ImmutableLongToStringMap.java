@@ -4,23 +4,24 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.pcollections.TreePMap;
 
 /**
  * An immutable sorted map from unsigned 64-bit integers to strings. An update returns a new map that shares all
  * unchanged tree nodes with the old one. Any thread can therefore read a map at any time, and taking a snapshot only
  * copies a reference.
  *
- * <p>The map is an AVL tree, because its depth must be bounded for any keys that clients choose. In a tree without that
+ * <p>The map is a balanced tree, because its depth must be bounded for any keys that clients choose. In a tree without that
  * guarantee, crafted keys could cause a stack overflow on all members at the same log entry.
  */
 final class ImmutableLongToStringMap {
     /** The map without entries. */
-    static final ImmutableLongToStringMap EMPTY = new ImmutableLongToStringMap(null, 0, 0);
+    static final ImmutableLongToStringMap EMPTY =
+            new ImmutableLongToStringMap(TreePMap.empty(Long::compareUnsigned), 0);
 
-    /** The heap overhead of one entry with compressed pointers: the tree node, the string and its array header. */
-    private static final int ENTRY_BYTES = 80;
+    /** The heap overhead of one entry with compressed pointers: tree node, key, string and array header. */
+    private static final int ENTRY_BYTES = 104;
 
     /** Receives the map's entries one at a time. */
     @FunctionalInterface
@@ -28,34 +29,17 @@ final class ImmutableLongToStringMap {
         void visit(long key, String value) throws IOException;
     }
 
-    private record Node(
-            long key,
-            String value,
-            @Nullable Node left,
-            @Nullable Node right,
-            int height) {
-        Node(long key, String value, @Nullable Node left, @Nullable Node right) {
-            this(key, value, left, right, 1 + Math.max(heightOf(left), heightOf(right)));
-        }
-
-        static int heightOf(@Nullable Node node) {
-            return node == null ? 0 : node.height;
-        }
-    }
-
-    private final @Nullable Node root;
-    private final long size;
+    private final TreePMap<Long, String> entries;
     private final long heapBytes;
 
-    private ImmutableLongToStringMap(@Nullable Node root, long size, long heapBytes) {
-        this.root = root;
-        this.size = size;
+    private ImmutableLongToStringMap(TreePMap<Long, String> entries, long heapBytes) {
+        this.entries = entries;
         this.heapBytes = heapBytes;
     }
 
     /** Returns the number of entries. */
     long size() {
-        return size;
+        return entries.size();
     }
 
     /** Returns the approximate heap usage of this map in bytes. */
@@ -63,38 +47,21 @@ final class ImmutableLongToStringMap {
         return heapBytes;
     }
 
-    /** Returns the height of the tree. */
-    int height() {
-        return Node.heightOf(root);
-    }
-
     /** The value at {@code key}, or null. */
     @Nullable
     String get(long key) {
-        Node node = root;
-        while (node != null) {
-            int order = Long.compareUnsigned(key, node.key);
-            if (order == 0) {
-                return node.value;
-            }
-            node = order < 0 ? node.left : node.right;
-        }
-        return null;
+        return entries.get(key);
     }
 
     /** Returns a copy of this map with {@code key} set to {@code value}. */
     ImmutableLongToStringMap put(long key, String value) {
-        String old = get(key);
         return new ImmutableLongToStringMap(
-                put(root, key, value), old == null ? size + 1 : size, heapBytes + heapBytes(value) - heapBytes(old));
+                entries.plus(key, value), heapBytes + heapBytes(value) - heapBytes(get(key)));
     }
 
     /** Returns a copy of this map without {@code key}. */
     ImmutableLongToStringMap remove(long key) {
-        String old = get(key);
-        return old == null
-                ? this
-                : new ImmutableLongToStringMap(remove(root, key), size - 1, heapBytes - heapBytes(old));
+        return new ImmutableLongToStringMap(entries.minus(key), heapBytes - heapBytes(get(key)));
     }
 
     /**
@@ -120,102 +87,21 @@ final class ImmutableLongToStringMap {
      * @param key the key to start after, or null to start at the beginning
      */
     List<Map.Entry<Long, String>> after(@Nullable Long key, int most, long mostCharacters) {
-        List<Map.Entry<Long, String>> entries = new ArrayList<>();
+        List<Map.Entry<Long, String>> page = new ArrayList<>();
         long characters = 0;
-        Node next = behind(key);
-        while (next != null && entries.size() < most && characters < mostCharacters) {
-            entries.add(Map.entry(next.key, next.value));
-            characters += next.value.length();
-            next = behind(next.key);
+        Map.Entry<Long, String> next = key == null ? entries.firstEntry() : entries.higherEntry(key);
+        while (next != null && page.size() < most && characters < mostCharacters) {
+            page.add(Map.entry(next.getKey(), next.getValue()));
+            characters += next.getValue().length();
+            next = entries.higherEntry(next.getKey());
         }
-        return entries;
-    }
-
-    /** Returns the node with the lowest key above {@code key}, or the first node if {@code key} is null. */
-    private @Nullable Node behind(@Nullable Long key) {
-        Node found = null;
-        Node node = root;
-        while (node != null) {
-            boolean isBehind = key == null || Long.compareUnsigned(node.key, key) > 0;
-            found = isBehind ? node : found;
-            node = isBehind ? node.left : node.right;
-        }
-        return found;
-    }
-
-    private static Node put(@Nullable Node node, long key, String value) {
-        if (node == null) {
-            return new Node(key, value, null, null);
-        }
-        int order = Long.compareUnsigned(key, node.key);
-        if (order == 0) {
-            return new Node(key, value, node.left, node.right, node.height);
-        }
-        return order < 0
-                ? balanced(node, put(node.left, key, value), node.right)
-                : balanced(node, node.left, put(node.right, key, value));
-    }
-
-    private static @Nullable Node remove(@Nullable Node node, long key) {
-        if (node == null) {
-            return null;
-        }
-        int order = Long.compareUnsigned(key, node.key);
-        if (order < 0) {
-            return balanced(node, remove(node.left, key), node.right);
-        }
-        if (order > 0) {
-            return balanced(node, node.left, remove(node.right, key));
-        }
-        if (node.left == null || node.right == null) {
-            return node.left == null ? node.right : node.left;
-        }
-        Node next = node.right;
-        while (next.left != null) {
-            next = next.left;
-        }
-        return balanced(next, node.left, remove(node.right, next.key));
-    }
-
-    /**
-     * Joins two subtrees and the entry in {@code top} into a balanced tree. The subtrees' heights may differ by at most
-     * two.
-     */
-    private static Node balanced(Node top, @Nullable Node left, @Nullable Node right) {
-        int lean = Node.heightOf(left) - Node.heightOf(right);
-        if (lean > 1) {
-            Node high = Objects.requireNonNull(left);
-            if (Node.heightOf(high.left) >= Node.heightOf(high.right)) {
-                return above(high, high.left, above(top, high.right, right));
-            }
-            Node middle = Objects.requireNonNull(high.right);
-            return above(middle, above(high, high.left, middle.left), above(top, middle.right, right));
-        }
-        if (lean < -1) {
-            Node high = Objects.requireNonNull(right);
-            if (Node.heightOf(high.right) >= Node.heightOf(high.left)) {
-                return above(high, above(top, left, high.left), high.right);
-            }
-            Node middle = Objects.requireNonNull(high.left);
-            return above(middle, above(top, left, middle.left), above(high, middle.right, high.right));
-        }
-        return above(top, left, right);
-    }
-
-    private static Node above(Node entry, @Nullable Node left, @Nullable Node right) {
-        return new Node(entry.key, entry.value, left, right);
+        return page;
     }
 
     /** Passes all entries to {@code visitor} in ascending key order. */
     void forEach(Visitor visitor) throws IOException {
-        forEach(root, visitor);
-    }
-
-    private static void forEach(@Nullable Node node, Visitor visitor) throws IOException {
-        if (node != null) {
-            forEach(node.left, visitor);
-            visitor.visit(node.key, node.value);
-            forEach(node.right, visitor);
+        for (Map.Entry<Long, String> entry : entries.entrySet()) {
+            visitor.visit(entry.getKey(), entry.getValue());
         }
     }
 }
