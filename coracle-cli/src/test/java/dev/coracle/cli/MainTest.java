@@ -14,6 +14,8 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class MainTest {
     private final StringWriter out = new StringWriter();
@@ -51,6 +53,18 @@ class MainTest {
         assertThat(out.toString())
                 .containsSubsequence("Monitoring:", "  groups, shards ", "Backup and recovery:", "  backup ")
                 .doesNotContain("Other commands");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"store", "memstore"})
+    void aMembersHelpHasAShortUsageAndListsItsOptionsUnderHeadings(String command) {
+        run(command, "--help");
+        assertThat(out.toString().lines())
+                .contains("Usage: coracle " + command + " --raft-address HOST:PORT [OPTIONS]");
+        assertThat(out.toString())
+                .containsSubsequence("First start:", " --founders=", " --join,", "TLS:", " --cacert=", "Backups:")
+                .containsOnlyOnce(" --founders=")
+                .doesNotContain("--exit-with-parent");
     }
 
     @Test

@@ -34,8 +34,9 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "memstore",
         preprocessor = SettingsFile.class,
+        customSynopsis = MemberProcess.SYNOPSIS,
         header = "Runs a member of an example map with a web API.",
-        description = {"", MemberProcess.STARTS, "", MemberProcess.SOURCES, ""},
+        description = {"", MemberProcess.STARTS, "", MemberProcess.SOURCES},
         exitCodeListHeading = "%nExit status:%n",
         exitCodeList = {MemberProcess.ENDED, MemberProcess.FAILED, MemberProcess.WRONG_ARGUMENTS})
 public class MemstoreCommand implements Callable<Integer> {

@@ -38,6 +38,7 @@ import picocli.CommandLine.Mixin;
         name = "store",
         footer = "%nExample:%n  ${COMMAND-FULL-NAME} --raft-address 127.0.0.1:7000 --data-dir data",
         preprocessor = SettingsFile.class,
+        customSynopsis = MemberProcess.SYNOPSIS,
         header = "Runs a member of a lock and key-value store with etcd's API.",
         description = {
             "",
@@ -46,8 +47,7 @@ import picocli.CommandLine.Mixin;
             "",
             MemberProcess.STARTS,
             "",
-            MemberProcess.SOURCES,
-            ""
+            MemberProcess.SOURCES
         },
         exitCodeListHeading = "%nExit status:%n",
         exitCodeList = {MemberProcess.ENDED, MemberProcess.FAILED, MemberProcess.WRONG_ARGUMENTS})

@@ -30,10 +30,11 @@ import picocli.CommandLine.Spec;
 
 /** Manages the life cycle of a process that runs one member: its signals, web server, output and exit status. */
 public final class MemberProcess {
+    public static final String SYNOPSIS = "${COMMAND-FULL-NAME} --raft-address HOST:PORT [OPTIONS]";
     public static final String STARTS =
-            "By default, the first start bootstraps a cluster with only this member. Use --join to join"
-                    + " an existing cluster, --members to bootstrap one with several members, or --founders to do"
-                    + " whichever is needed. Later starts continue from the data directory, whichever of these options is given.";
+            "By default, the first start bootstraps a cluster with only this member. Use --founders to start a"
+                    + " cluster of several members, and --join to add a member to it. Later starts continue from the"
+                    + " data directory, whichever of these options is given.";
     public static final String SOURCES =
             "Each option can also be an environment variable, such as CORACLE_DATA_DIR for --data-dir,"
                     + " or a key such as data_dir in the table [${COMMAND-NAME}] of the --config file. Arguments"
@@ -75,6 +76,12 @@ public final class MemberProcess {
 
     @Spec(Spec.Target.MIXEE)
     private CommandSpec spec;
+
+    /** Receives the command's model from picocli. */
+    @Spec(Spec.Target.MIXEE)
+    void groupOptions(CommandSpec command) {
+        MemberOptionGroups.applyTo(command);
+    }
 
     private final PendingRequestLimiter webRequests = new PendingRequestLimiter(MAX_WEB_REQUESTS);
     private final AtomicBoolean started = new AtomicBoolean();
