@@ -3,6 +3,11 @@ package dev.coracle.raft;
 /**
  * A snapshot as the Raft core sees it (§7). It may consist of metadata only, because Coracle stores and transfers the
  * state machine's data outside the Raft core. The metadata then identifies that data.
+ *
+ * @param metadata the index, term and configuration of the last entry that the snapshot covers
+ * @param data the application's state, if it travels in the message. <strong>It is empty in a snapshot that one of
+ *     Coracle's transports has received</strong>, so restoring from it would silently lose the state. Read the data
+ *     with {@code SnapshotStore.open(group, metadata.id())} instead
  */
 public record Snapshot(SnapshotMetadata metadata, Bytes data) {
     /** The value that stands for no snapshot. */
