@@ -308,6 +308,22 @@
             <inherited>false</inherited>
             <configuration>
               <doctitle>Coracle ${project.version}</doctitle>
+              <windowtitle>Coracle</windowtitle>
+              <overview>${project.basedir}/docs/javadoc-overview.html</overview>
+              <groups>
+                <group>
+                  <title>Applications</title>
+                  <packages>dev.coracle*</packages>
+                </group>
+                <group>
+                  <title>Testing</title>
+                  <packages>dev.coracle.junit:dev.coracle.testkit*:dev.coracle.sim*:dev.coracle.contracts</packages>
+                </group>
+                <group>
+                  <title>Engine</title>
+                  <packages>dev.coracle.raft:dev.coracle.node:dev.coracle.wal:dev.coracle.codec*:dev.coracle.transport*</packages>
+                </group>
+              </groups>
               <bottom>Apache License 2.0</bottom>
               <!-- On the class path, since not all modules have a module-info. -->
               <legacyMode>true</legacyMode>
@@ -319,6 +335,7 @@
                 <sourceFileExclude>module-info.java</sourceFileExclude>
                 <sourceFileExclude>**/internal/**</sourceFileExclude>
                 <sourceFileExclude>dev/coracle/contracts/mutants/**</sourceFileExclude>
+                <sourceFileExclude>dev/coracle/node/host/**</sourceFileExclude>
                 <sourceFileExclude>dev/coracle/node/text/**</sourceFileExclude>
                 <sourceFileExclude>dev/coracle/node/transport/**</sourceFileExclude>
                 <sourceFileExclude>dev/coracle/raft/*/*</sourceFileExclude>
@@ -614,8 +631,8 @@
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <!-- The first two that are off ask for annotations of Error Prone, which would be a dependency; ordinals are numbers on the wire here, names are judged by readers, and private records may own arrays. -->
-                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/.* -Xep:AnnotateFormatMethod:OFF -Xep:DoNotCallSuggester:OFF -Xep:EnumOrdinal:OFF -Xep:AvoidCommonTypeNames:OFF -Xep:ArrayRecordComponent:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Spec,picocli.CommandLine.Mixin,picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.ParentCommand</arg>
+                <!-- The first two that are off ask for annotations of Error Prone, which would be a dependency; ordinals are numbers on the wire here, names are judged by readers, private records may own arrays, and InvalidBlockTag rejects @hidden, while doclint checks the tags anyway. -->
+                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/.* -Xep:AnnotateFormatMethod:OFF -Xep:DoNotCallSuggester:OFF -Xep:EnumOrdinal:OFF -Xep:AvoidCommonTypeNames:OFF -Xep:ArrayRecordComponent:OFF -Xep:InvalidBlockTag:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Spec,picocli.CommandLine.Mixin,picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.ParentCommand</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>

@@ -7,6 +7,8 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Sends request-response calls to members over the network of a runtime environment ({@link World}). For Coracle's own
  * modules; applications do not need this interface.
+ *
+ * @hidden
  */
 public interface Caller extends AutoCloseable {
     /**

@@ -57,6 +57,7 @@ public interface Codec<T extends @Nullable Object> {
      * own modules, such as the store; applications use {@link RaftBuilder#commandVersion} instead.
      *
      * @param <T> the type of the commands
+     * @hidden
      */
     interface Leveled<T> extends Codec<T> {
         /**
@@ -312,6 +313,7 @@ public interface Codec<T extends @Nullable Object> {
      * {@code records}. For Coracle's own modules; applications do not need this method.
      *
      * @throws IllegalArgumentException if the type is not supported
+     * @hidden
      */
     static Shaped<@Nullable Object> ofType(Type type) {
         return new GenericTypeValueCodec(type);
@@ -327,6 +329,7 @@ public interface Codec<T extends @Nullable Object> {
      * represent themselves. Trailing fields that are missing from a record's list have their default values.
      *
      * @throws IllegalArgumentException if the schema is corrupt
+     * @hidden
      */
     static Codec<@Nullable Object> ofShape(byte[] shape) {
         return new GenericValueCodec(shape);

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param <C> the type of the commands
  * @param <R> the type of the results
  * @param <S> the type of the state machine
+ * @hidden
  */
 public interface GroupService<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     /** Returns the replica's state machine, which is initially empty. Every call must return the same instance. */

@@ -63,6 +63,7 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
      * dedicated thread; see {@link #ownApplier}. For Coracle's own modules; applications do not need this method.
      *
      * @param services creates a service in the host's runtime environment, each time a replica starts
+     * @hidden
      */
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupType<C, R, S> ofService(
             String name,
@@ -163,6 +164,8 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
      * Returns a copy of this type that knows which version of Coracle's data format (format level) each command needs.
      * The given function maps a command to the lowest level that can apply it; see {@link RaftBuilder#commandLevel}.
      * For Coracle's own modules; applications do not need this method.
+     *
+     * @hidden
      */
     public GroupType<C, R, S> commandLevel(ToIntFunction<? super C> value) {
         return with(builder -> builder.commandLevel(value));

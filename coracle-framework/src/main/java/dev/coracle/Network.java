@@ -8,6 +8,8 @@ import java.util.List;
 /**
  * A member's network endpoint in its runtime environment ({@link World}): a transport for Raft messages, plus
  * request-response calls. For Coracle's own modules; applications do not need this interface.
+ *
+ * @hidden
  */
 public interface Network extends Caller {
     /** Returns the transport that carries Raft messages and snapshots. */

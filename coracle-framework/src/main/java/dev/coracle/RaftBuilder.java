@@ -459,6 +459,8 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      *
      * <p>Level 4 is a special case: it requires level 3 and a {@link DiskStateMachine} on every member. Level 5 works
      * with any state machine.
+     *
+     * @hidden
      */
     public RaftBuilder<C, R, S> commandLevel(ToIntFunction<? super C> value) {
         settings.commandLevel = Objects.requireNonNull(value, "commandLevel");
@@ -837,6 +839,8 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * Returns the configured request observer, if any. A module such as the key-value store calls the observer itself,
      * so that an operation is reported once even if it takes several requests. For Coracle's own modules; applications
      * do not need this method.
+     *
+     * @hidden
      */
     public Optional<RequestObserver> requestObserver() {
         return Optional.ofNullable(settings.requestObserver);

@@ -162,6 +162,8 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         /**
          * Returns the configured request timeout, so that a module such as the store can compute its own deadlines. For
          * Coracle's own modules; applications do not need this method.
+         *
+         * @hidden
          */
         public Duration requestTimeout() {
             return requestTimeout;
@@ -205,6 +207,8 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
          * Returns the configured request observer, if any. A module such as the key-value store calls the observer
          * itself, so that an operation is reported once even if it takes several requests. For Coracle's own modules;
          * applications do not need this method.
+         *
+         * @hidden
          */
         public Optional<RequestObserver> requestObserver() {
             return Optional.ofNullable(requestObserver);
@@ -433,6 +437,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
      * @param reader converts the state machine's response to the value of the returned future, or throws a
      *     {@link RaftException} to fail the call. It must not block
      * @return a future that completes with the value that {@code reader} returns
+     * @hidden
      */
     public <T extends @Nullable Object> CompletableFuture<T> call(
             C request, DecidingStateMachine.Mode mode, @Nullable Duration timeout, Function<R, T> reader) {

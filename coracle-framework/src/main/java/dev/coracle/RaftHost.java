@@ -170,6 +170,7 @@ public final class RaftHost implements AutoCloseable {
      * applications do not need this method.
      *
      * @throws IllegalArgumentException if this host has not declared the group with this type
+     * @hidden
      */
     public <C, R extends @Nullable Object, S extends StateMachine<C, R>> Optional<GroupService<C, R, S>> service(
             String name, GroupType<C, R, S> type) {
@@ -430,6 +431,8 @@ public final class RaftHost implements AutoCloseable {
      * Returns the configured {@link RaftHostBuilder#requestObserver}, if any. A module such as the key-value store
      * calls the observer itself, so that an operation is reported once even if it takes several requests. For Coracle's
      * own modules; applications do not need this method.
+     *
+     * @hidden
      */
     public Optional<RequestObserver> requestObserver() {
         return Optional.ofNullable(host.root().settings().requestObserver);

@@ -380,6 +380,8 @@ public final class RaftHostBuilder {
      * Returns the attachment of the given class, creating it with the factory on the first call. An attachment is a
      * shared object that the host's state machines can look up by its class. For Coracle's own modules; applications do
      * not need this method.
+     *
+     * @hidden
      */
     public <T> T attachment(Class<T> type, Supplier<T> factory) {
         Map<Class<?>, Object> all = new HashMap<>(settings.attachments);

@@ -37,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  * @param random the source of the member's identity and election timeouts, which is used by one thread at a time
  * @param threads runs the member's work
  * @param networks connects the member to others
+ * @hidden
  */
 public record World(Clock clock, Disk disk, RandomGenerator random, Threads threads, Networks networks) {
     /** The kind of tasks that a {@link Worker} runs. A host chooses the worker's thread pool by its purpose. */
@@ -54,6 +55,8 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
     /**
      * Provides the threads and executors that run a member's work. For Coracle's own modules; applications do not need
      * this interface.
+     *
+     * @hidden
      */
     public interface Threads {
         /**
@@ -216,6 +219,7 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
      * @param memberId the replica's member ID in the group
      * @param key identifies the replica's log and directory on this host
      * @param firstMembers the IDs of the group's initial members
+     * @hidden
      */
     public record Replica(
             String group, long groupId, long clusterId, long memberId, long key, List<Long> firstMembers) {}
@@ -223,6 +227,8 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
     /**
      * The thread pools that all groups of a host share. For Coracle's own modules; applications do not need this
      * interface.
+     *
+     * @hidden
      */
     public interface Pools extends AutoCloseable {
         /**
@@ -275,6 +281,8 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
     /**
      * An executor that runs tasks sequentially, immediately or after a delay. For Coracle's own modules; applications
      * do not need this interface.
+     *
+     * @hidden
      */
     public interface Worker extends AutoCloseable {
         /** Runs a task as soon as possible. The task is dropped if this worker has been closed. */
@@ -323,6 +331,7 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
      *     served
      * @param serverCredentials the TLS credentials for incoming connections, or null
      * @param channelCredentials the TLS credentials for outgoing connections, or null
+     * @hidden
      */
     public record Binding(
             long id,
@@ -344,6 +353,8 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
     /**
      * A factory for the network endpoints of members and clients. For Coracle's own modules; applications do not need
      * this interface.
+     *
+     * @hidden
      */
     public interface Networks {
         /**

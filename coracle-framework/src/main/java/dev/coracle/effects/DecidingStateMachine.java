@@ -26,11 +26,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <C> the type of the commands, calls and messages
  * @param <R> the type of the responses
+ * @hidden
  */
 public interface DecidingStateMachine<C, R extends @Nullable Object> extends ActiveStateMachine<C, R> {
     /**
      * Determines how a client's call is routed, retried and authorized. For Coracle's own modules; applications do not
      * need this type.
+     *
+     * @hidden
      */
     enum Mode {
         /** A call that is never retried if its outcome is unknown. */
@@ -71,6 +74,7 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
      * modules; applications do not need this interface.
      *
      * @param <C> the type of the requests
+     * @hidden
      */
     interface Downgradable<C> {
         /**
@@ -83,6 +87,8 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
     /**
      * A request that supplies the name under which it appears in distributed traces. For Coracle's own modules;
      * applications do not need this interface.
+     *
+     * @hidden
      */
     interface Named {
         /** Returns the simple class name of the application's command or query in this request. */
@@ -92,6 +98,8 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
     /**
      * Thrown by a query that cannot run yet. The client retries the query until its timeout expires. For Coracle's own
      * modules; applications do not need this class.
+     *
+     * @hidden
      */
     final class DeferredQueryException extends RuntimeException {
         private static final long serialVersionUID = 1L;
@@ -106,6 +114,8 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
      * Services that a Raft member provides to its state machine, such as a clock, unique IDs and an executor for
      * blocking tasks. The state machine receives this object through {@code setEnvironment}. All methods may be called
      * from any thread. For Coracle's own modules; applications do not need this interface.
+     *
+     * @hidden
      */
     interface Environment {
         /**
@@ -153,6 +163,7 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
      *
      * @param <C> the type of the request
      * @param <R> the type of the response
+     * @hidden
      */
     interface Call<C, R extends @Nullable Object> {
         /** Returns the request that the client sent. */
@@ -188,6 +199,7 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
      *
      * @param <C> the type of the requests
      * @param <R> the type of the responses
+     * @hidden
      */
     interface Turn<C, R extends @Nullable Object> {
         /** Removes and returns the oldest pending call, or returns an empty optional if there is none. */
@@ -307,6 +319,7 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
      *     {@link EffectsStatus#waitingMessages}
      * @param tasks the number of tasks that are waiting or running
      * @param retryingTasks the number of those tasks that have failed at least once
+     * @hidden
      */
     record StoredWork(
             long timers,
@@ -334,6 +347,8 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
      * flight. It does so after its election, after applying a command, and when a call or message arrives. It also does
      * so periodically while the group has no capacity for outgoing events and messages, or while its timers and
      * messages are suspended.
+     *
+     * @hidden
      */
     Optional<C> decide(Turn<C, R> turn);
 
@@ -341,18 +356,24 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
      * Returns the total size in bytes of the messages that this group has received from other groups but has not
      * processed yet. If this backlog grows too large, the sending groups are slowed down. May be called from any
      * thread. For Coracle's own modules; applications do not need this method.
+     *
+     * @hidden
      */
     long receivedBytes();
 
     /**
      * Returns the counts of pending work to include in the group's {@link EffectsStatus}. May be called from any
      * thread. For Coracle's own modules; applications do not need this method.
+     *
+     * @hidden
      */
     StoredWork storedWork();
 
     /**
      * Returns warnings to include in the status of the group's leader. May be called from any thread. For Coracle's own
      * modules; applications do not need this method.
+     *
+     * @hidden
      */
     default List<String> warnings() {
         return List.of();
@@ -361,6 +382,8 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
     /**
      * Gives the state machine access to its Raft member's services, such as a clock and an executor for blocking tasks.
      * Called once, before the state machine is used. For Coracle's own modules; applications do not need this method.
+     *
+     * @hidden
      */
     default void setEnvironment(Environment environment) {}
 
@@ -369,6 +392,7 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
      * Coracle's own modules; applications do not need this method.
      *
      * @param term the term in which this member leads, or 0 if it does not lead
+     * @hidden
      */
     default void onLeadership(long term) {}
 }

@@ -7,11 +7,15 @@ import org.jspecify.annotations.Nullable;
  * A {@link DecidingStateMachine} on a host that detects incompatible changes to the application's classes. It records
  * the schemas of its stored values in the replicated state, and compares the current classes with those schemas. For
  * Coracle's own modules; applications do not need this interface.
+ *
+ * @hidden
  */
 public interface SchemaRecordingStateMachine {
     /**
      * Gives access to the schemas that a host's data directory stores for one group type. All of the host's replicas of
      * that type share one instance. Thread-safe. For Coracle's own modules; applications do not need this interface.
+     *
+     * @hidden
      */
     interface SchemaStore {
         /**

@@ -113,6 +113,8 @@ public interface Store extends AutoCloseable {
         /**
          * Sets the runtime environment of the store, such as a simulation. For Coracle's own modules; applications do
          * not need this method.
+         *
+         * @hidden
          */
         public Builder world(World value) {
             world = Objects.requireNonNull(value, "world");
