@@ -12,6 +12,7 @@ import dev.coracle.effects.Publisher;
 import dev.coracle.entities.Command;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.EntityType;
+import dev.coracle.entities.Page;
 import dev.coracle.examples.Parcels.Customer;
 import dev.coracle.examples.Parcels.Milligrams;
 import dev.coracle.examples.Parcels.Status;
@@ -41,6 +42,14 @@ public final class ParcelParticipant implements Side, AutoCloseable {
         Await.untilAsserted(() -> assertThat(status.get().groups())
                 .flatMap(GroupStatus::warnings)
                 .noneMatch(warning -> warning.contains("index")));
+    }
+
+    /** Searches twice, because a client's first search scans the shards that have states of earlier schemas. */
+    static Page<String, V3.Parcel> search(Entities.Selection<V3.Parcel> selection) {
+        Page<String, V3.Parcel> scanned = selection.list("", 100).join();
+        Page<String, V3.Parcel> indexed = selection.list("", 100).join();
+        assertThat(indexed.entries()).isEqualTo(scanned.entries());
+        return indexed;
     }
 
     @Override
@@ -112,7 +121,7 @@ public final class ParcelParticipant implements Side, AutoCloseable {
     }
 
     private String search(String field, Object value) {
-        return Entities.of(host, V3.TYPE).where(field, value).list("", 100).join().entries().stream()
+        return search(Entities.of(host, V3.TYPE).where(field, value)).entries().stream()
                 .map(entry -> entry.key() + " " + entry.value().weight().amount())
                 .toList()
                 .toString();

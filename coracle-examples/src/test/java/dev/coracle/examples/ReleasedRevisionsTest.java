@@ -305,7 +305,7 @@ class ReleasedRevisionsTest {
 
     private List<String> search(String field, Object value) {
         hosts.forEach(host -> ParcelParticipant.awaitIndexes(host::status));
-        return parcels.where(field, value).list("", 100).join().keys();
+        return ParcelParticipant.search(parcels.where(field, value)).keys();
     }
 
     private List<String> failingScans() {

@@ -34,7 +34,7 @@ interface Side {
             for (String line = input.readLine(); line != null; line = input.readLine()) {
                 System.out.println(ANSWER + perform(line.split("\t", -1)));
             }
-        } catch (Exception e) {
+        } catch (Exception | AssertionError e) {
             e.printStackTrace(System.out);
             System.exit(1);
         }
