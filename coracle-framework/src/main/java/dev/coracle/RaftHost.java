@@ -272,7 +272,8 @@ public final class RaftHost implements AutoCloseable {
 
     /**
      * Returns a future that completes when all groups declared in the builder exist, and each of this host's replicas
-     * knows a leader. Stopped replicas are ignored. The future fails after the given timeout.
+     * knows a leader. The future fails after the given timeout. Stopped replicas are ignored, and so are groups whose
+     * type too few hosts have, so that a rolling deployment can add a type.
      */
     public CompletableFuture<@Nullable Void> awaitLeaders(Duration timeout) {
         long deadlineNanos = requests().deadline(timeout);

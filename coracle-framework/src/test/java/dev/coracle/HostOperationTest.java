@@ -381,6 +381,7 @@ class HostOperationTest {
         RaftHost first = hosts.start(1, groups(hosts.first(1)).group("reviews", REVIEW));
         awaitReady(1);
         awaitWarning(1, "it is missing on host 2, host 3");
+        first.awaitLeaders(PATIENCE).join();
         assertThat(hosts.get(2).groups()).doesNotContainKey("reviews");
         Raft<Long, Long, Hosts.Sum> pending =
                 first.pendingReplica("reviews", REVIEW).orElseThrow();
@@ -396,6 +397,22 @@ class HostOperationTest {
         assertThat(first.pendingReplica("reviews", REVIEW)).isEmpty();
         first.close();
         assertThat(pending.stopped()).succeedsWithin(PATIENCE);
+    }
+
+    @Test
+    void aLeaderIsAwaitedOnlyIfAMajorityMayHaveTheGroupsType() throws Exception {
+        hosts.withShortElectionTimeout()
+                .startThree(builder -> builder.group("sum", SUM).group("reviews", REVIEW));
+        hosts.close();
+        RaftHost first = hosts.start(1, hosts.first(1).group("sum", SUM).group("reviews", REVIEW));
+        assertThatThrownBy(() -> first.awaitLeaders(Duration.ofMillis(500)).join())
+                .hasMessageContaining("has no leader");
+
+        // The other hosts are rolled back, as they are when a rollout adds the type for the second time.
+        hosts.start(2, hosts.first(2).group("sum", SUM));
+        hosts.start(3, hosts.first(3).group("sum", SUM));
+        first.awaitLeaders(PATIENCE).join();
+        assertThat(first.status("reviews").orElseThrow().leader()).isZero();
     }
 
     @Test

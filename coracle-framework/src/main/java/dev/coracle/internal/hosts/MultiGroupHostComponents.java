@@ -89,8 +89,8 @@ final class MultiGroupHostComponents implements MultiGroupStartupHooks {
             ReplicaPlacementCoordinator placement,
             LocalReplicaRegistry replicas,
             ReplicaStatusCollector reports,
+            ReplicaReportCollector reportCollector,
             HostHealth health,
-
             BackupSender backups,
             ConsistentBackupSender cuts,
             GroupAdminOperations admin,
@@ -240,6 +240,7 @@ final class MultiGroupHostComponents implements MultiGroupStartupHooks {
                 placement,
                 replicas,
                 reports,
+                reportCollector,
                 health,
                 new BackupSender(root.backups(), world.clock(), resources.backupWorker),
                 new ConsistentBackupSender(

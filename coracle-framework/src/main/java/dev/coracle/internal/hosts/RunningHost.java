@@ -44,18 +44,16 @@ import java.io.OutputStream;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Starts a host and its groups, and serves the requests that involve more than one group. Thread-safe. */
 public final class RunningHost {
+    private final MultiGroupHostComponents.Parts parts;
     private final RaftMemberComponents<?, ?, ?> root;
     private final MemberResources resources;
     private final ReplicaPlacementCoordinator placement;
@@ -66,6 +64,7 @@ public final class RunningHost {
     private final World.Threads threads;
 
     private RunningHost(MultiGroupHostComponents.Parts parts, World.Threads threads) {
+        this.parts = parts;
         root = parts.root();
         resources = parts.resources();
         placement = parts.placement();
@@ -225,29 +224,8 @@ public final class RunningHost {
                 });
     }
 
-    /**
-     * Completes the reply once every replica on this host either knows its leader or has stopped. Polls ten times per
-     * Raft tick.
-     */
     public void awaitLeaders(long deadlineNanos, Reply<VoidResult> reply) {
-        Optional<String> missing = replicas.own().stream()
-                .map(ReplicaStatusCollector::whyLeaderless)
-                .filter(Objects::nonNull)
-                .findFirst();
-        long leftNanos = deadlineNanos - resources.timing.nanoTime();
-        if (root.node().hasStopped()) {
-            reply.failed(root.node().notRunning());
-        } else if (missing.isEmpty()) {
-            reply.done(VoidResult.DONE);
-        } else if (leftNanos <= 0) {
-            String text = Stream.concat(missing.stream(), placement.warnings().stream())
-                    .collect(Collectors.joining("; "));
-            reply.failed(ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, text));
-        } else {
-            resources.timer.schedule(
-                    () -> awaitLeaders(deadlineNanos, reply),
-                    Math.min(leftNanos, Math.max(1, resources.timing.tickNanos() / 10)));
-        }
+        new LeaderWait(parts, this::awaitsOtherHosts, deadlineNanos, reply).poll();
     }
 
     /**
