@@ -171,7 +171,8 @@ public final class TestEntities {
      * {@link EntityAdmin#migrate} reports that the declarations can be deleted, delete the file's lines that begin with
      * {@code #earlier}.
      *
-     * @throws AssertionError if the type has an undeclared change. The message shows the declaration to add
+     * @throws AssertionError if the type has an undeclared change, or a new function between records or enums without
+     *     a {@link SchemaRevision}. The message shows the declaration to add
      * @throws IllegalArgumentException if the file is not a schema file
      * @throws UncheckedIOException if the file cannot be read or written
      */

@@ -353,7 +353,11 @@ class EventConversionTest {
     void theFormatsAreThoseOfTheFixture(@TempDir Path folder) throws IOException {
         emitEurosAndCents();
         Path file = folder.resolve("accounts.schema");
-        List.of(Euros.BARE, Cents.TYPE).forEach(type -> TestEntities.checkSchema(type, file));
+        List<String> fixture = Files.readAllLines(Path.of("src/test/resources/schemas-10.txt"));
+        // The fixture begins with a schema file, whose function was deployed without a revision.
+        Files.write(file, fixture.subList(0, 12));
+        assertThatThrownBy(() -> TestEntities.checkSchema(Cents.BARE, file)).hasMessageContaining("was deleted");
+        TestEntities.checkSchema(Cents.TYPE, file);
         HexFormat hex = HexFormat.of();
         List<String> lines = new ArrayList<>(Files.readAllLines(file));
         lines.removeIf(line -> line.startsWith("# "));
@@ -361,6 +365,6 @@ class EventConversionTest {
                 .filter(row -> row.key()[0] == RowKeys.SCHEMAS)
                 .forEach(row -> lines.add(hex.formatHex(row.key()) + " " + hex.formatHex(row.value())));
         shard.events.forEach(event -> lines.add(event.topic() + " " + hex.formatHex(event.event())));
-        assertThat(lines).isEqualTo(Files.readAllLines(Path.of("src/test/resources/schemas-10.txt")));
+        assertThat(lines).isEqualTo(fixture);
     }
 }

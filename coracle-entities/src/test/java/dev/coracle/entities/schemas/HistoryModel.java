@@ -207,6 +207,35 @@ final class HistoryModel {
         return new Version(isPossible ? change : Change.NONE, fields);
     }
 
+    /** Returns the previous release's fields of a class, of which one is omitted, misspelled or too narrow. */
+    List<Field> inexactCopy(Part part, Random mistakes) {
+        List<Field> fields = new ArrayList<>(version(latest() - 1, part).fields);
+        int index = mistakes.nextInt(fields.size());
+        Field field = fields.remove(index);
+        boolean canBeNarrower = field.type != Type.INT && field.type.compareTo(Type.OPTIONAL) <= 0;
+        if (canBeNarrower && mistakes.nextBoolean()) {
+            fields.add(index, new Field(field.id, field.name, Type.values()[field.type.ordinal() - 1]));
+        } else if (fields.isEmpty() || mistakes.nextBoolean()) {
+            fields.add(index, new Field(field.id, field.name + "x", field.type));
+        }
+        return fields;
+    }
+
+    /** Returns true if a deployed function without a revision takes fields with the same names. */
+    boolean resemblesDeployedInput(Part part, List<Field> fields) {
+        return IntStream.range(1, Math.min(latest(), revisedFrom))
+                .filter(release -> version(release, part).change.isFunction())
+                .mapToObj(release -> version(release - 1, part))
+                .anyMatch(input -> input.fields.size() == fields.size()
+                        && fields.stream().allMatch(field -> input.has(field.name)));
+    }
+
+    boolean addsFunctionWithoutRevision() {
+        return latest() < revisedFrom
+                && Stream.of(Part.values())
+                        .anyMatch(part -> version(latest(), part).change.isFunction());
+    }
+
     private Field newField(Type type) {
         return new Field(nextId, "f" + nextId++, type);
     }

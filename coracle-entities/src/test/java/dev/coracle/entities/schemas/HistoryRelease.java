@@ -92,13 +92,30 @@ public final class HistoryRelease {
     }
 
     HistoryRelease(HistoryModel model, Style style, int number, int oldest, Part forgotten) {
+        this(model, style, number, oldest, forgotten, Map.of());
+    }
+
+    /** Creates a release whose copies of the previous release's classes have the given fields instead of the right ones. */
+    HistoryRelease(
+            HistoryModel model,
+            Style style,
+            int number,
+            int oldest,
+            Part forgotten,
+            Map<Part, List<Field>> inexactCopies) {
         this.model = model;
         this.style = style;
         this.oldest = oldest;
         this.number = number;
         suffix = model.suffixes.get(number);
         for (Part part : Part.values()) {
-            IntStream.rangeClosed(oldest, number).forEach(release -> addClass(part, release));
+            IntStream.rangeClosed(oldest, number)
+                    .forEach(release -> addClass(
+                            part,
+                            release,
+                            release == number - 1 && inexactCopies.containsKey(part)
+                                    ? inexactCopies.get(part)
+                                    : model.version(release, part).fields()));
         }
         List<String> requests = List.of("Write", "ReadState", "ReadRow");
         classes.addSealedInterface(
@@ -138,9 +155,9 @@ public final class HistoryRelease {
         return part + (release == number ? "" : "V" + release);
     }
 
-    private void addClass(Part part, int release) {
+    private void addClass(Part part, int release, List<Field> content) {
         Map<String, String> fields = new LinkedHashMap<>();
-        for (Field field : model.version(release, part).fields()) {
+        for (Field field : content) {
             fields.put(
                     field.name(),
                     switch (field.type()) {

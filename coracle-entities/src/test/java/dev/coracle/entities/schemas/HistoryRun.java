@@ -8,6 +8,7 @@ import dev.coracle.entities.TestEntities;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.StoredTask;
+import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.schemas.HistoryModel.Change;
@@ -38,6 +39,10 @@ final class HistoryRun {
     private record Copy(HistoryRelease release, Map<String, Value> states, byte[] file, InMemoryShard backup) {}
 
     private final Random random;
+
+    /** Separate from {@link #random}, so that the inexact copies do not change a seed's history. */
+    private final Random mistakes;
+
     private final HistoryModel model;
     private final Style style;
     private final Path schemaFile;
@@ -65,6 +70,7 @@ final class HistoryRun {
     HistoryRun(long seed, Path schemaFile) {
         this.schemaFile = schemaFile;
         random = new Random(new SplittableRandom(seed).nextLong());
+        mistakes = new Random(new SplittableRandom(~seed).nextLong());
         // An application uses revisions always, from some release on, or never.
         int revisedFrom = seed % 3 == 0 ? 0 : seed % 3 == 1 ? 2 + random.nextInt(3) : Integer.MAX_VALUE;
         model = new HistoryModel(random, revisedFrom);
@@ -121,7 +127,17 @@ final class HistoryRun {
         if (isDeclared && current != null && !model.reusesName(current.oldest)) {
             call(next, current);
         }
+        // A host with an empty directory only warns of a skipped function.
+        if (isDeclared && shard.directory.content != null && current.number == next.number - 1) {
+            tryInexactCopies();
+        }
         boolean passesBuild = passesBuild(next);
+        if (usesSchemaFile && !hasMistake && model.addsFunctionWithoutRevision()) {
+            require(!passesBuild, "checkSchema accepts a function without a revision");
+            // Hosts accept it, so the history continues without checkSchema.
+            usesSchemaFile = false;
+            passesBuild = true;
+        }
         if (!passesBuild
                 && trace.get(trace.size() - 1).contains("would misread a backup")
                 && model.boxesAddedField(oldest)) {
@@ -173,6 +189,33 @@ final class HistoryRun {
             call(retired, next);
         }
         return isDeclared;
+    }
+
+    /** Checks that the build and the host refuse each new function whose input cannot hold the stored values. */
+    private void tryInexactCopies() {
+        for (Part part : Part.values()) {
+            if (!model.version(model.latest(), part).change().isFunction()) {
+                continue;
+            }
+            var copies = Map.of(part, model.inexactCopy(part, mistakes));
+            if (model.resemblesDeployedInput(part, copies.get(part))
+                    || model.resemblesDeployedInput(
+                            part, model.version(current.number, part).fields())) {
+                // The manual lists this history, in which a new function passes for a deployed one.
+                continue;
+            }
+            trace.add("try the inexact copy " + copies);
+            HistoryRelease inexact;
+            try {
+                inexact = new HistoryRelease(model, style, model.latest(), oldest, null, copies);
+                EntitySchema.of(inexact.type).version();
+            } catch (IllegalArgumentException invalidDeclaration) {
+                continue;
+            }
+            require(!usesSchemaFile || !passesBuild(inexact), "checkSchema accepts an inexact copy");
+            shard.directory.topics = shard.level > 9 ? List.of(inexact.topic) : List.of();
+            require(!shard.tryDeploy(inexact.type).isEmpty(), "a host accepts an inexact copy");
+        }
     }
 
     /** Checks that an ambiguous release is accepted once the earlier declarations are retired, unless it needs a revision. */

@@ -3,10 +3,6 @@ package dev.coracle.entities.schemas;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
-import dev.coracle.entities.Entities;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.SchemaRevision;
 import dev.coracle.entities.Table;
@@ -26,7 +22,6 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.LoggerFactory;
 
 /** Checks that the build refuses, and a deployment warns of, the changes that a restored cluster cannot notice. */
 class OutdatedBackupWarningTest {
@@ -89,28 +84,13 @@ class OutdatedBackupWarningTest {
     }
 
     private static List<String> warningsOf(EntityType<?>... releases) {
-        Logger logger = (Logger) LoggerFactory.getLogger(Entities.class);
-        Thread own = Thread.currentThread();
-        ListAppender<ILoggingEvent> log = new ListAppender<>() {
-            @Override
-            protected void append(ILoggingEvent event) {
-                if (Thread.currentThread().equals(own) && event.getMessage().contains("may misread")) {
-                    super.append(event);
-                }
-            }
-        };
-        log.start();
-        logger.addAppender(log);
-        try {
+        return SchemaWarnings.during(() -> {
             RedeployableShard shard = new RedeployableShard();
             for (EntityType<?> release : releases) {
                 // An entity type logs each warning only once, so deploy a copy.
                 shard.deploy(release.tables(Table.of("rows", Long.class, Long.class)));
                 shard.admin().migrate(progress -> {}).join();
             }
-        } finally {
-            logger.detachAppender(log);
-        }
-        return log.list.stream().map(ILoggingEvent::getMessage).toList();
+        });
     }
 }

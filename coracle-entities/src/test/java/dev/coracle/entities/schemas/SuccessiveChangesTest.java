@@ -10,7 +10,6 @@ import dev.coracle.entities.EntityType;
 import dev.coracle.entities.EntityView;
 import dev.coracle.entities.Query;
 import dev.coracle.entities.Table;
-import dev.coracle.entities.TestEntities;
 import dev.coracle.entities.schemas.AccountVersions.Available;
 import dev.coracle.entities.schemas.AccountVersions.Boxed;
 import dev.coracle.entities.schemas.AccountVersions.CentCheque;
@@ -35,11 +34,9 @@ import dev.coracle.entities.schemas.AccountVersions.Uniform;
 import dev.coracle.entities.schemas.AccountVersions.Wide;
 import java.io.IOException;
 import java.math.BigDecimal;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Deploys several releases in a row, and checks the values that the later ones read. */
 class SuccessiveChangesTest {
@@ -86,11 +83,7 @@ class SuccessiveChangesTest {
     }
 
     @Test
-    void aFunctionCanBeReplacedOnlyAfterAMigration(@TempDir Path folder) {
-        Path file = folder.resolve("accounts.schema");
-        List.of(Small.BARE, Wide.TYPE).forEach(type -> TestEntities.checkSchema(type, file));
-        assertThatThrownBy(() -> TestEntities.checkSchema(Limited.TYPE, file)).hasMessageContaining("was deleted");
-
+    void aFunctionCanBeReplacedOnlyAfterAMigration() {
         deploy(Small.BARE).call(new Small.Put(new Small.Account(5))).join();
         deploy(Wide.TYPE);
         assertThat(shard.tryDeploy(Limited.TYPE)).contains("Account(int amount) was deleted");

@@ -99,6 +99,7 @@ public final class SchemaToSchemaValueConverter {
     final SchemaTypeNode writer;
     final SchemaTypeNode reader;
     final Mode mode;
+    final List<ValueMigration> migrations;
 
     /** Maps each written subtype that the reader no longer permits to the input of the function that converts it. */
     final Map<SchemaTypeNode, SchemaTypeNode> removedSubtypes = new HashMap<>();
@@ -107,7 +108,6 @@ public final class SchemaToSchemaValueConverter {
     private final Map<List<SchemaTypeNode>, List<ValueMigration>> paths = new HashMap<>();
     private final Map<List<SchemaTypeNode>, Map<String, Field>> targets = new HashMap<>();
 
-    private final List<ValueMigration> migrations;
     private final Map<List<SchemaTypeNode>, Step> steps = new LinkedHashMap<>();
 
     /**
@@ -283,8 +283,12 @@ public final class SchemaToSchemaValueConverter {
         }
         List<String> advice = new ArrayList<>();
         passesTrial(from, input, Mode.DECLARED_ONLY, trial -> advice.addAll(trial.problems));
+        String correction = from.isDescribedBy(input, to)
+                ? ""
+                : "If " + input.name + " is meant as its copy, give it exactly those fields. Otherwise: ";
         return incompatible(
                 "It is not determined whether " + from.describe() + " needs the function from " + input.name + ". "
+                        + correction
                         + (advice.isEmpty() ? DeclarationAdvice.directFunction(from, to) : String.join(". ", advice)),
                 "You can also run `coracle entities migrate` with the previous version first");
     }

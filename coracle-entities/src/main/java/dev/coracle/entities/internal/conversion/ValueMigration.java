@@ -117,6 +117,10 @@ public record ValueMigration(
         return input.isScalar() && target.type.isScalar() && NumberConversion.widens(input, target.type);
     }
 
+    public boolean lacksRevision() {
+        return input.canBeRevised() && target.type.canBeRevised() && !target.type.isRevised();
+    }
+
     public boolean produces(SchemaTypeNode type) {
         return target.type.name.equals(type.name) && target.type.hasSameStructure(type);
     }

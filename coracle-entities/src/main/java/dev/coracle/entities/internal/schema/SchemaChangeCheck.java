@@ -1,6 +1,7 @@
 package dev.coracle.entities.internal.schema;
 
 import dev.coracle.entities.internal.conversion.MergedTypesCheck;
+import dev.coracle.entities.internal.conversion.MissingRevisionCheck;
 import dev.coracle.entities.internal.conversion.ReplacedField;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
 import dev.coracle.entities.internal.conversion.SchemaTypeNode;
@@ -66,6 +67,31 @@ record SchemaChangeCheck(RecordedSchemas recorded, List<RoleHistory> topics, boo
                 .filter(Objects::nonNull)
                 .flatMap(conversion -> conversion.laterRevisions.stream())
                 .distinct()
+                .toList();
+    }
+
+    /** Compares the functions with the previous version's. The last schema of a removed command may be older. */
+    MissingRevisionCheck missingRevisions() {
+        MissingRevisionCheck check = new MissingRevisionCheck();
+        roles().filter(role -> role.previous != null && role.ownId != 0)
+                .forEach(role -> check.add(role.conversionOf(Objects.requireNonNull(role.previous))));
+        return check;
+    }
+
+    /** Describes each new function without a revision. The functions of a newly checked topic may be deployed. */
+    List<String> newFunctionsWithoutRevisions() {
+        MissingRevisionCheck check = missingRevisions();
+        List<SchemaTypeNode> written = recorded.schemas.values().stream()
+                .flatMap(schema -> schema.type.reachableTypes().stream())
+                .toList();
+        List<SchemaTypeNode> current = recorded.own.roles(recorded::storedName).stream()
+                .filter(role -> role.isStored() && !role.name().startsWith(SchemaHistory.EVENT))
+                .flatMap(role -> role.schema().type.reachableTypes().stream())
+                .toList();
+        return recorded.own.sharedMigrations.stream()
+                .filter(function ->
+                        !recorded.isEmpty() && function.lacksRevision() && check.isNew(function, written, current))
+                .map(check::describe)
                 .toList();
     }
 

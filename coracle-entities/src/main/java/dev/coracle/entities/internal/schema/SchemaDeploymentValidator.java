@@ -117,7 +117,13 @@ public final class SchemaDeploymentValidator {
 
     private String describe(SchemaChangeCheck check, int level, boolean isRollback) {
         RecordedSchemas recorded = check.recorded();
-        List<String> undeclared = isRollback ? check.undeclaredEventChanges() : check.undeclaredChanges();
+        List<String> undeclared =
+                new ArrayList<>(isRollback ? check.undeclaredEventChanges() : check.undeclaredChanges());
+        List<String> skipped = isRollback ? List.of() : check.missingRevisions().skippedFunctions();
+        // A deployed function looks new to an old backup, so a shard only warns.
+        if (!check.mayBeBackup()) {
+            undeclared.addAll(0, skipped);
+        }
         List<String> needTags = usesTags(recorded, level) ? List.of() : check.changesThatNeedTags();
         List<String> sentences = new ArrayList<>(undeclared);
         if (!needTags.isEmpty()) {
@@ -137,12 +143,18 @@ public final class SchemaDeploymentValidator {
         String subject = "the schema of the entity type \"" + own.typeName + "\" has changed. ";
         if (sentences.isEmpty()) {
             if (!isRollback) {
+                skipped.forEach(own::warnOfMisreading);
                 check.assumedRenames().forEach(text -> warn(subject + text));
                 check.outdatedBackups().forEach(text -> warn(subject + text));
             }
             return "";
         }
-        String text = subject + String.join(". ", sentences);
+        List<Long> versions = recorded.history.versions();
+        String advice = undeclared.isEmpty() || versions.indexOf(recorded.history.current()) == versions.size() - 1
+                ? ""
+                : "After a rollback, first run `coracle entities migrate " + own.typeName + "` with the version that"
+                        + " you rolled back to, which retires the undone release's schemas. If this error persists: ";
+        String text = subject + advice + String.join(". ", sentences);
         if (isAccepted()) {
             warn("acceptCodecShape accepts that " + text);
             return "";

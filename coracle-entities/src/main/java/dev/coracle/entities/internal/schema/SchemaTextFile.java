@@ -27,7 +27,7 @@ import java.util.regex.Pattern;
  */
 public final class SchemaTextFile {
     private static final String HEADER =
-            "# The stored schemas of an entity type. TestEntities.checkSchema updates this file; commit it.\n";
+            "# The stored schemas of an entity type. TestEntities.checkSchema updates this file. Commit it.\n";
     private static final Pattern LINE =
             Pattern.compile("((?:  )*)([^\\s:][^:]*)?(?:: (?:\\^([1-9]\\d{0,3})|(\\S+)(?: (\\S+))?))?");
     private static final int MAX_DEPTH = 200;
@@ -46,7 +46,11 @@ public final class SchemaTextFile {
             // The byte order mark of UTF-16 consists of the bytes 0xFE and 0xFF.
             stored = new String(bytes, bytes.length > 1 && (bytes[0] | 1) == -1 ? UTF_16 : UTF_8).replace("\uFEFF", "");
             // The plain text has no declarations. If it describes this version, use the version's own schemas instead.
-            if (!stored.lines().toList().equals(print(version).lines().toList())) {
+            // Only a file with the former header may omit declarations that were deployed.
+            String former = print(version).replace("file. Commit it.", "file; commit it.");
+            String current = print(version) + SchemaFileHistory.print(recorded.withOwnVersion(true));
+            if (!List.of(former.lines().toList(), current.lines().toList())
+                    .contains(stored.lines().toList())) {
                 recorded = parse(version, stored, file);
             }
             try {
@@ -55,7 +59,8 @@ public final class SchemaTextFile {
                 throw corrupt(file, "a recorded schema is invalid (" + e.getMessage() + ")");
             }
             SchemaChangeCheck check = new SchemaChangeCheck(recorded);
-            List<String> problems = new ArrayList<>(check.undeclaredChanges());
+            List<String> problems = new ArrayList<>(check.newFunctionsWithoutRevisions());
+            problems.addAll(check.undeclaredChanges());
             problems.addAll(check.assumedRenames());
             if (problems.isEmpty()) {
                 problems.addAll(check.changesThatOutdateBackups());

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.coracle.effects.Topic;
 import dev.coracle.entities.Command;
+import dev.coracle.entities.Entities;
 import dev.coracle.entities.internal.conversion.DeclaredSchemaChanges;
 import dev.coracle.entities.internal.conversion.MigrationReviewCheck;
 import dev.coracle.entities.internal.conversion.SchemaTypeNode;
@@ -24,6 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /** The schemas of an entity type's state, requests, results and tables in the running version of the application. */
 public final class SchemaVersion {
@@ -266,6 +268,13 @@ public final class SchemaVersion {
                 .sorted()
                 .forEach(names::add);
         return names;
+    }
+
+    void warnOfMisreading(String cause) {
+        if (isNew(cause)) {
+            LoggerFactory.getLogger(Entities.class)
+                    .warn("the entity type \"{}\" may misread values. {}", typeName, cause);
+        }
     }
 
     /**

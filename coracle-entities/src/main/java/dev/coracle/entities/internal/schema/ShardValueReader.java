@@ -2,6 +2,7 @@ package dev.coracle.entities.internal.schema;
 
 import dev.coracle.entities.internal.conversion.ConversionFacts;
 import dev.coracle.entities.internal.conversion.MergedTypesCheck;
+import dev.coracle.entities.internal.conversion.MissingRevisionCheck;
 import dev.coracle.entities.internal.conversion.ReplacedField;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter.Mode;
@@ -106,6 +107,7 @@ public final class ShardValueReader {
         if (readingOf(codec, writer, mode) == null) {
             refuse(conversion.ambiguities.possiblyOlder);
             refuse(new MergedTypesCheck(true).add(conversion, List.of()).problems());
+            new MissingRevisionCheck().add(conversion).skippedFunctions().forEach(recorded.own::warnOfMisreading);
         }
     }
 

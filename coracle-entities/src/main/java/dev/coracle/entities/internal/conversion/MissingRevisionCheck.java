@@ -1,0 +1,58 @@
+package dev.coracle.entities.internal.conversion;
+
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Finds the functions between records or enums that are new to the written schemas, and have no revision. */
+public final class MissingRevisionCheck {
+    private final Set<ValueMigration> applied = new HashSet<>();
+    private final Map<ValueMigration, SchemaTypeNode> skipped = new LinkedHashMap<>();
+
+    public MissingRevisionCheck add(SchemaToSchemaValueConverter conversion) {
+        for (TypeConversion type : conversion.types()) {
+            applied.addAll(type.functions());
+            SchemaTypeNode start = type.route().input();
+            // A function that leads to an exact copy of the written type is meant for older values.
+            if (type.functions().isEmpty() || !type.from().isDescribedBy(start, type.to())) {
+                conversion.migrations.stream()
+                        .filter(function -> function.lacksRevision() && function.produces(start))
+                        .filter(function -> timesListed(function, start) > timesListed(function, type.from()))
+                        .forEach(function -> skipped.putIfAbsent(function, type.from()));
+            }
+        }
+        skipped.keySet().removeAll(applied);
+        return this;
+    }
+
+    /** Describes the new functions that convert no written type, although written values become their result. */
+    public List<String> skippedFunctions() {
+        return skipped.keySet().stream().map(this::describe).toList();
+    }
+
+    /** Also recognizes a function for a current class that no written schema has. */
+    public boolean isNew(ValueMigration function, List<SchemaTypeNode> written, List<SchemaTypeNode> current) {
+        boolean isListed = written.stream().anyMatch(type -> timesListed(function, type) > 0);
+        return applied.contains(function)
+                || skipped.containsKey(function)
+                || (!isListed && current.stream().anyMatch(function::produces));
+    }
+
+    public String describe(ValueMigration function) {
+        SchemaTypeNode written = skipped.get(function);
+        String input = function.input().name;
+        String effect = written == null
+                ? ""
+                : ", and would not convert the stored " + written.describe() + ". If it should, give " + input
+                        + " exactly those fields";
+        return "The function from " + input + " has no revision" + effect + ". "
+                + DeclarationAdvice.nextRevision(function.target().type);
+    }
+
+    private static int timesListed(ValueMigration function, SchemaTypeNode type) {
+        return Collections.frequency(type.migratedFrom, function.input().signature());
+    }
+}
