@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -101,6 +102,26 @@ class SimulatedEntitiesTest {
             hung.add(leader);
             HostFaults.of(hosts).process(leader).hang();
         });
+    }
+
+    @Test
+    void aFindTakesOneRoundTripOnEveryHostAndACommandOneMoreOnAFollower() {
+        start(1, 1);
+        Duration roundTrip = Duration.ofMillis(30);
+        var world = HostFaults.of(hosts);
+        world.network().conditions().minDelayNanos = roundTrip.toNanos() / 2;
+        ToLongFunction<CompletableFuture<?>> halfTrips = request -> {
+            Duration begin = world.time();
+            request.join();
+            return world.time().minus(begin).dividedBy(roundTrip.dividedBy(2));
+        };
+
+        for (int host = 0; host < 3; host++) {
+            var ann = on(host).of("ann");
+            ann.find().join();
+            assertThat(halfTrips.applyAsLong(ann.find())).isEqualTo(2);
+            assertThat(halfTrips.applyAsLong(ann.call(new Book(1)))).isEqualTo(hosts.leader(SHARD) == host ? 2 : 4);
+        }
     }
 
     @ParameterizedTest

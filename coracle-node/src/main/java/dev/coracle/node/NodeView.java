@@ -8,6 +8,7 @@ import dev.coracle.raft.RoleName;
  * each iteration.
  *
  * @param leader the id of the leader, or {@link dev.coracle.raft.RawNode#NONE}
+ * @param term the current term, which is updated before the node sends any message in that term
  * @param applied the last index that the state machine has reported as applied
  * @param configuration the configuration in effect, which the state machine may not have seen yet
  */

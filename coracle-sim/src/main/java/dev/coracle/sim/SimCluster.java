@@ -12,6 +12,8 @@ import dev.coracle.node.Transport;
 import dev.coracle.raft.Bootstrap;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.Check;
+import dev.coracle.raft.Message;
+import dev.coracle.raft.MessageType;
 import dev.coracle.raft.RaftLogger;
 import dev.coracle.raft.RoleName;
 import java.util.ArrayList;
@@ -154,7 +156,7 @@ public final class SimCluster {
                 .build();
         StateMachine stateMachine = stateMachines.apply(id);
         Random chance = new Random(seed * 31 + id * 1_000_003 + member.runs);
-        Transport transport = network.connect(id, member.storage.snapshots());
+        Transport transport = network.connect(id, member.storage.snapshots(), message -> checkTerm(member, message));
         RaftNode node = new RaftNode(
                 config,
                 log,
@@ -172,6 +174,19 @@ public final class SimCluster {
         member.pausedUntil = clock.nanoTime();
         member.diskStallsUntil = clock.nanoTime();
         member.applierStallsUntil = clock.nanoTime();
+    }
+
+    /**
+     * Checks that a node's view shows a term before the node sends a message in it. Pre-votes are exempt, because they
+     * name a term that has not begun.
+     */
+    private static void checkTerm(Member member, Message message) {
+        if (member.node != null
+                && message.type() != MessageType.PRE_VOTE
+                && message.type() != MessageType.PRE_VOTE_REPLY) {
+            long shown = member.node.view().term();
+            Check.that(message.term() <= shown, "a node sends in term %d, but shows term %d", message.term(), shown);
+        }
     }
 
     /** Cuts a node's power immediately. Its disk keeps all synced data and a random part of the unsynced data. */

@@ -11,6 +11,7 @@ import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A simulated network that loses, delays, duplicates and reorders messages, and that can be partitioned. */
@@ -106,10 +107,10 @@ public final class SimNetwork {
 
     /**
      * Connects a node, and returns its transport. Connecting the same ID again replaces the earlier transport, as a
-     * restart does.
+     * restart does. {@code check} sees each message that the node sends.
      */
-    Transport connect(long id, SnapshotStore snapshots) {
-        Endpoint endpoint = new Endpoint(id, snapshots);
+    Transport connect(long id, SnapshotStore snapshots, Consumer<Message> check) {
+        Endpoint endpoint = new Endpoint(id, snapshots, check);
         endpoints.put(id, endpoint);
         return endpoint;
     }
@@ -153,10 +154,12 @@ public final class SimNetwork {
     private final class Endpoint implements Transport {
         private final long id;
         private final SnapshotStore snapshots;
+        private final Consumer<Message> check;
         private @Nullable Inbound inbound;
 
-        private Endpoint(long id, SnapshotStore snapshots) {
+        private Endpoint(long id, SnapshotStore snapshots, Consumer<Message> check) {
             this.id = id;
+            this.check = check;
             this.snapshots = snapshots;
         }
 
@@ -168,6 +171,7 @@ public final class SimNetwork {
         @Override
         public void send(long group, Message message) {
             promises.onSend(message);
+            check.accept(message);
             byte @Nullable [] data = null;
             if (message instanceof Message.InstallSnapshot install) {
                 try (SnapshotStore.Source source = snapshots.openToSend(

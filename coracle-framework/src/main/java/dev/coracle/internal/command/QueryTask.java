@@ -8,6 +8,7 @@ import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.FollowerTerm;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -21,13 +22,33 @@ import org.jspecify.annotations.Nullable;
  * @param query the encoded query, which is not written to the log
  * @param runner evaluates the query; null in a client
  * @param mayWait whether the query is a long poll; see {@link LeaderTask#mayWait}
+ * @param sender the term of the follower that sends this attempt, or null if the query is sent without one
  */
 public record QueryTask<R extends @Nullable Object>(
-        byte[] query, Codec<R> results, @Nullable QueryRunner<?, R> runner, boolean mayWait, Consistency consistency)
+        byte[] query,
+        Codec<R> results,
+        @Nullable QueryRunner<?, R> runner,
+        boolean mayWait,
+        Consistency consistency,
+        @Nullable FollowerTerm sender)
         implements StateMachineRequest<R> {
+    public QueryTask(
+            byte[] query,
+            Codec<R> results,
+            @Nullable QueryRunner<?, R> runner,
+            boolean mayWait,
+            Consistency consistency) {
+        this(query, results, runner, mayWait, consistency, null);
+    }
+
     /** Creates a linearizable query. */
     public QueryTask(byte[] query, Codec<R> results, @Nullable QueryRunner<?, R> runner, boolean mayWait) {
         this(query, results, runner, mayWait, Consistency.LINEARIZABLE);
+    }
+
+    /** Returns this query as a linearizable one that carries its sender's term. */
+    public QueryTask<R> sentBy(FollowerTerm follower) {
+        return new QueryTask<>(query, results, runner, mayWait, Consistency.LINEARIZABLE, follower);
     }
 
     /**
@@ -53,6 +74,9 @@ public record QueryTask<R extends @Nullable Object>(
 
     @Override
     public CallKind kind() {
+        if (sender != null) {
+            return CallKind.FOLLOWER_QUERY;
+        }
         return consistency == Consistency.LEASE ? CallKind.LEASE_QUERY : CallKind.QUERY;
     }
 
@@ -89,6 +113,9 @@ public record QueryTask<R extends @Nullable Object>(
 
     @Override
     public void write(ByteWriter out) {
+        if (sender != null) {
+            sender.write(out);
+        }
         out.rest(query);
     }
 
@@ -97,7 +124,9 @@ public record QueryTask<R extends @Nullable Object>(
         QueryRunner<?, R> machine = Objects.requireNonNull(runner, "a client does not lead");
         long term = local.node().view().term();
         Reply<Long> run = ReplyCallbackFactory.onDone(reply, index -> machine.run(query, term, deadlineNanos, reply));
-        if (consistency == Consistency.LEASE) {
+        if (sender != null) {
+            local.node().forwardedRead(sender.follower(), sender.term(), deadlineNanos, run);
+        } else if (consistency == Consistency.LEASE) {
             local.node().leaseRead(deadlineNanos, run);
         } else {
             local.node().read(deadlineNanos, run);

@@ -46,6 +46,7 @@ import dev.coracle.internal.request.MemberToLeaderRequestRouter;
 import dev.coracle.internal.request.RequestDeadlineWatchdog;
 import dev.coracle.internal.request.SessionCommandCallback;
 import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.FollowerTerm;
 import dev.coracle.internal.settings.CommandAppendPreconditions;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.EntryEnvelope;
@@ -216,6 +217,10 @@ final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
             case JOIN -> JoinTask.read(in);
             case QUERY -> new QueryTask<>(in.rest(), settings.results, queries, false);
             case LEASE_QUERY -> new QueryTask<>(in.rest(), settings.results, queries, false, Consistency.LEASE);
+            case FOLLOWER_QUERY -> {
+                FollowerTerm sender = FollowerTerm.read(in);
+                yield new QueryTask<>(in.rest(), settings.results, queries, false, Consistency.LINEARIZABLE, sender);
+            }
             case CALL_MACHINE ->
                 new StateMachineCallTask<>(in.rest(), DecidingStateMachine.Mode.SINGLE, settings.results, decisions);
             case ADMINISTER_MACHINE ->

@@ -43,6 +43,9 @@ final class InFlightCall extends PendingCalls.Call {
     private final RequestTargetMember target;
     private final long sentNanos;
 
+    /** The request's task in the form in which this attempt sends it. */
+    private final LeaderTask<?> sentTask;
+
     /** How long the called member may be unresponsive before this attempt times out, in nanoseconds. */
     private final long tryNanos;
 
@@ -68,6 +71,7 @@ final class InFlightCall extends PendingCalls.Call {
         this.sentNanos = sentNanos;
         this.tryNanos = tryNanos;
         target = destination.target();
+        sentTask = route.terms.attach(attempt.task(), destination);
     }
 
     long number() {
@@ -84,15 +88,15 @@ final class InFlightCall extends PendingCalls.Call {
             }
             return;
         }
-        LeaderTask<?> task = attempt.task();
         long leftNanos = attempt.deadlineNanos() - sentNanos;
         // Allow forwarding only if the receiver was deliberately chosen as a relay. A receiver that was mistaken for
         // the leader must instead respond with NOT_LEADER immediately, which all releases do if forwarding is off.
         boolean relays = destination.relays();
         attempt.onLeader(destination.leader());
         CompletableFuture<byte[]> call = target.equals(peer.root())
-                ? LeaderTaskSender.send(target.caller, target.clusterId, peer.address, task, relays, leftNanos)
-                : LeaderTaskSender.sendToHost(target.caller, target.clusterId, peer.address, task, relays, leftNanos);
+                ? LeaderTaskSender.send(target.caller, target.clusterId, peer.address, sentTask, relays, leftNanos)
+                : LeaderTaskSender.sendToHost(
+                        target.caller, target.clusterId, peer.address, sentTask, relays, leftNanos);
         sent = call;
         if (abandoned) {
             call.cancel(false);
@@ -149,8 +153,13 @@ final class InFlightCall extends PendingCalls.Call {
 
     @Override
     protected void onError(Throwable error) {
-        if (maybeEnd()) {
-            target.peer.onFailedCall(error);
+        if (!maybeEnd()) {
+            return;
+        }
+        target.peer.onFailedCall(error);
+        if (route.terms.maybeFallBack(sentTask, error)) {
+            attempt.begin();
+        } else {
             onFailure(destination.failureOf(error), suspect(Contact.BROKEN));
         }
     }

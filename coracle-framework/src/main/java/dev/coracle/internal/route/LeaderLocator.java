@@ -1,6 +1,7 @@
 package dev.coracle.internal.route;
 
 import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.node.RaftNode;
 import org.jspecify.annotations.Nullable;
 
 /** Locates the leader of one group. Implementations are thread-safe. */
@@ -16,4 +17,9 @@ public interface LeaderLocator {
 
     /** Returns whether the member with the given ID is known to be the leader. */
     boolean knowsLeader(long expected);
+
+    /** Returns the node of this process that is a member of the given cluster, or null if there is none. */
+    default @Nullable RaftNode localNode(long clusterId) {
+        return null;
+    }
 }

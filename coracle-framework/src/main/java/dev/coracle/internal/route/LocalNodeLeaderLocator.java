@@ -7,6 +7,7 @@ import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.node.Failure;
+import dev.coracle.node.RaftNode;
 import dev.coracle.raft.RawNode;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +50,11 @@ public final class LocalNodeLeaderLocator implements LeaderLocator {
     @Override
     public boolean knowsLeader(long expected) {
         return node.leader() == expected;
+    }
+
+    @Override
+    public @Nullable RaftNode localNode(long clusterId) {
+        return node.get();
     }
 
     private record ToLeader(DeferredRaftNodeReference node, RequestTargetMember target, long leader)

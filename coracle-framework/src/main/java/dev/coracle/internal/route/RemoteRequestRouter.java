@@ -29,6 +29,7 @@ public final class RemoteRequestRouter extends LeaderRequestRouter {
     final RequestClockAndTimeouts sender;
     final ResultDecoder results;
     final Limit limit;
+    final FollowerTermAttacher terms;
 
     /**
      * For each pending query, the first member that may have crashed because of it: a member that received the query
@@ -60,6 +61,7 @@ public final class RemoteRequestRouter extends LeaderRequestRouter {
         this.locator = locator;
         this.results = results;
         this.limit = limit;
+        terms = new FollowerTermAttacher(locator);
     }
 
     @Override

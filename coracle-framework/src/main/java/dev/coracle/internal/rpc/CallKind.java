@@ -89,6 +89,8 @@ public enum CallKind {
     RESULT_SHAPE(24, Role.CLIENT, Purpose.PRECONDITION),
     /** Runs a query like {@link #QUERY}, but lets the leader rely on its lease. */
     LEASE_QUERY(25, Role.CLIENT, Purpose.STATE_ACCESS),
+    /** Runs a query like {@link #QUERY}. The request begins with the sender's {@link FollowerTerm}. */
+    FOLLOWER_QUERY(26, Role.MEMBER, Purpose.STATE_ACCESS),
     /**
      * Performs a step of a verification, which compares the members' states. The request either prepares the receiver
      * for the verification, or asks for the receiver's progress and the digest of its state.
@@ -308,7 +310,7 @@ public enum CallKind {
     }
 
     public boolean isQuery() {
-        return this == QUERY || this == LEASE_QUERY;
+        return this == QUERY || this == LEASE_QUERY || this == FOLLOWER_QUERY;
     }
 
     /** Returns whether a member serves this call even when it is refusing ordinary client calls because of overload. */

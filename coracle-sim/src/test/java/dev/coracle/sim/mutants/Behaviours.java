@@ -42,7 +42,7 @@ record Behaviours(String name, List<Path> folders, Pattern classes) implements F
                 "node's tests",
                 List.of(CoreCopy.NODE_TESTS, CoreCopy.SIM_TESTS),
                 Pattern.compile(
-                        "dev\\.coracle\\.(node\\..*\\.(Pending|StorageWriter)\\w*|sim\\.(Node|HangingDisk)Test)"));
+                        "dev\\.coracle\\.(node\\..*\\.(Pending|StorageWriter)\\w*|sim\\.(Node|HangingDisk|FollowerReads)Test)"));
     }
 
     @Override

@@ -43,7 +43,7 @@ final class Finders {
                 EnumSet.of(Mutants.Scope.NODE)));
         kinds.add(new Kind(
                 Behaviours.ofTheNode(),
-                "the tests of the node's parts, then `HangingDiskTest` and `NodeTest`: whole nodes, each trouble by itself",
+                "the tests of the node's parts, then `FollowerReadsTest`, `HangingDiskTest` and `NodeTest`: whole nodes, each trouble by itself",
                 EnumSet.of(Mutants.Scope.NODE)));
         return kinds;
     }

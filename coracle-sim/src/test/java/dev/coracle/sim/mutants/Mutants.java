@@ -1005,6 +1005,48 @@ final class Mutants {
                     "runId = ((long) random.next(1 << 30) << 32) ^ random.next(1 << 30);",
                     "runId = random.next(1);"),
             node(
+                    "a follower confirms a read whatever its term is",
+                    "docs/internals/core.md",
+                    "internal/read/LinearizableReads.java",
+                    "&& term == leadingTermNow()",
+                    "&& leadingTermNow() != 0"),
+            node(
+                    "a learner counts toward the quorum of its read",
+                    "docs/internals/core.md",
+                    "internal/read/LinearizableReads.java",
+                    "return count > voters.size() / 2;",
+                    "return count + (voters.contains(follower) || follower == id ? 0 : 1) > voters.size() / 2;"),
+            node(
+                    "two of five voters confirm a read",
+                    "docs/internals/core.md",
+                    "internal/read/LinearizableReads.java",
+                    "return count > voters.size() / 2;",
+                    "return count > 1;"),
+            node(
+                    "a read joins a request that was already sent",
+                    "docs/internals/core.md",
+                    "internal/read/PendingReads.java",
+                    "lastRequestNumber++;",
+                    "if (!asked.isEmpty() && !reads.isEmpty()) { asked.getLast().reads().addAll(reads); } lastRequestNumber++;"),
+            node(
+                    "a follower's term confirms the leader's other reads",
+                    "docs/internals/core.md",
+                    "internal/read/LinearizableReads.java",
+                    "turnConfirmedReads.add(read);",
+                    "turnConfirmedReads.add(read); turnConfirmedReads.addAll(pending.takeAll());"),
+            node(
+                    "a follower's term confirms a read before the leader's first commit",
+                    "docs/internals/core.md",
+                    "internal/read/LinearizableReads.java",
+                    "&& core.hasCommittedInTerm()",
+                    ""),
+            node(
+                    "a follower's term confirms a read in one half of a joint configuration",
+                    "docs/internals/core.md",
+                    "internal/read/LinearizableReads.java",
+                    "!configuration.isJoint() ||",
+                    "term != 0 ||"),
+            node(
                     "a leader whose disk hangs leads on",
                     "docs/internals/log.md",
                     "internal/leadership/LeaderHandover.java",

@@ -25,6 +25,7 @@ import dev.coracle.internal.route.RequestDestination;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.node.Failure;
+import dev.coracle.node.RaftNode;
 import dev.coracle.raft.RawNode;
 import dev.coracle.transport.grpc.CallHandler;
 import org.jspecify.annotations.Nullable;
@@ -126,6 +127,15 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
         RaftMemberComponents<?, ?, ?> local = lifecycle.serving();
         long leader = local == null ? RawNode.NONE : local.node().leader();
         return leader == RawNode.NONE ? super.leader() : ReplicaMetadata.hostOf(leader);
+    }
+
+    /** Compares the cluster IDs, because the local replica may belong to a replaced group with the same name. */
+    @Override
+    public @Nullable RaftNode localNode(long clusterId) {
+        RaftMemberComponents<?, ?, ?> local = lifecycle.serving();
+        return local != null && local.context().identity().clusterId() == clusterId
+                ? local.node().get()
+                : null;
     }
 
     @Override

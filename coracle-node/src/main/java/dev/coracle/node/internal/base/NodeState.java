@@ -77,6 +77,9 @@ public final class NodeState {
     /**
      * Copies the role, leader, term and commit index from a {@code Ready}. Returns true if the leader has changed, or
      * if the same leader now has a new term.
+     *
+     * <p>A new term is published immediately, before the {@code Ready}'s messages are sent. Forwarded reads are
+     * linearizable only if the view never shows a term that this node has told others it has left.
      */
     public boolean update(Ready ready) {
         long oldLeader = leader;
@@ -90,6 +93,9 @@ public final class NodeState {
         if (!hard.isEmpty()) {
             term = hard.term();
             commit = hard.commit();
+        }
+        if (term != oldTerm) {
+            publish();
         }
         return leader != oldLeader || (leader != RawNode.NONE && term != oldTerm);
     }

@@ -21,6 +21,8 @@ import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.RawNode;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,6 +54,9 @@ final class IncomingMessageHandler {
     private final NodeReadinessCheck readiness;
     private final ReadQuorumSelector readQuorum;
     private final boolean supportsConfChangeV2;
+
+    /** The replies to the ReadIndex requests of this iteration that needed no heartbeats. */
+    private final List<Message> readReplies = new ArrayList<>();
 
     IncomingMessageHandler(
             NodeSettings settings,
@@ -109,7 +114,7 @@ final class IncomingMessageHandler {
             if (!diskBusy
                     && !committed.wouldBeOvertakenBy(message)
                     && !proposesUnsupportedChange(message)
-                    && !isAnsweredFromLease(message, nowNanos)
+                    && !maybeAnswerRead(message)
                     && !electionPolicy.declines(message)
                     && !failover.ignores(message)
                     && !voteGuard.forbidsVote(message)) {
@@ -136,14 +141,25 @@ final class IncomingMessageHandler {
         return snapshot == null ? inbox.poll() : snapshot;
     }
 
-    /** Answers a follower's ReadIndex request from this leader's lease if possible, and returns whether it did. */
-    private boolean isAnsweredFromLease(Message message, long nowNanos) {
-        Message.ReadIndexReply answer = reads.answerFromLease(message);
-        if (answer == null) {
+    /** Queues the reply to a follower's ReadIndex request if it needs no heartbeats, and returns whether it did. */
+    private boolean maybeAnswerRead(Message message) {
+        Message.ReadIndexReply reply = reads.answerWithoutHeartbeats(message);
+        if (reply == null) {
             return false;
         }
-        outbox.send(answer, nowNanos);
+        readReplies.add(reply);
         return true;
+    }
+
+    /**
+     * Sends the queued replies to ReadIndex requests. Call this after sending the Raft core's messages, so that a
+     * follower learns the commit index with its read index, and need not wait for a delayed commit update.
+     */
+    void sendReadReplies(long nowNanos) {
+        for (int i = 0; i < readReplies.size(); i++) {
+            outbox.send(readReplies.get(i), nowNanos);
+        }
+        readReplies.clear();
     }
 
     /**

@@ -377,6 +377,7 @@ public final class RaftEventLoop extends AbstractNodeWorker {
         work += requestIntake.take(nowNanos) + dispatcher.dispatch(room, nowNanos);
         readQuorum.askOnlyQuorum(overloaded && ticks.now() == tickBefore);
         work += handleReadies(nowNanos);
+        messageIntake.sendReadReplies(nowNanos);
         uncommitted.release(core.committed());
         snapshots.startDueWork(nowNanos);
         compaction.compact();

@@ -6,6 +6,7 @@ import dev.coracle.node.internal.base.NodeState;
 import dev.coracle.node.internal.base.RaftTickClock;
 import dev.coracle.node.internal.request.NodeRequest;
 import dev.coracle.node.internal.work.StateMachineTask;
+import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.RandomSource;
 import dev.coracle.raft.RawNode;
@@ -16,8 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serves linearizable reads, which see every write that was acknowledged before they began (thesis §6.4). Each read
- * gets a commit index from the leader, confirmed by a round of heartbeats or by the {@link LeaderLease}. The read runs
- * once the state machine has reached that index. Used only by the node's event loop.
+ * gets a commit index from the leader, confirmed by a round of heartbeats, by the term of the follower that asks, or by
+ * the {@link LeaderLease}. The read runs once the state machine has reached that index. Used only by the node's event
+ * loop.
  */
 public final class LinearizableReads {
     private final NodeSettings settings;
@@ -35,6 +37,9 @@ public final class LinearizableReads {
     private List<NodeRequest.Read> turnReads = new ArrayList<>();
 
     private List<NodeRequest.Read> turnLeaseReads = new ArrayList<>();
+
+    /** The reads of this iteration that need no ReadIndex request, because a follower's term has confirmed each one. */
+    private List<NodeRequest.Read> turnConfirmedReads = new ArrayList<>();
 
     /** The reads that wait for the answer to a ReadIndex request. */
     private final PendingReads pending;
@@ -59,16 +64,25 @@ public final class LinearizableReads {
         this.ticks = ticks;
         this.lease = lease;
         this.applier = applier;
-        this.pending = new PendingReads(random);
+        this.pending = new PendingReads(id, random);
     }
 
     /** Collects a read, which the next call of {@link #requestIndexes} starts. */
     public void add(NodeRequest.Read read) {
+        if (read instanceof NodeRequest.ForwardedRead forwarded && isConfirmedBy(forwarded.follower, forwarded.term)) {
+            turnConfirmedReads.add(read);
+            return;
+        }
         (read.leased && lease.isEnabled() ? turnLeaseReads : turnReads).add(read);
     }
 
     /** Requests a read index for the reads that were collected since the last call. */
     public void requestIndexes() {
+        if (!turnConfirmedReads.isEmpty()) {
+            confirmedReads.add(new ConfirmedReads(core.committed(), turnConfirmedReads));
+            turnConfirmedReads = new ArrayList<>();
+            queueReached();
+        }
         if (!turnLeaseReads.isEmpty()) {
             readFromLease(turnLeaseReads);
             turnLeaseReads = new ArrayList<>();
@@ -109,7 +123,7 @@ public final class LinearizableReads {
         // time, so reading the clock later would make the lease last too long.
         long nowNanos = lease.now();
         long leaseTerm = lease.mayUseRound(nowNanos) ? nodeState.leadingTerm() : 0;
-        core.readIndex(pending.ask(asking, ticks.now(), nowNanos, leaseTerm, leased));
+        core.readIndex(pending.ask(asking, core.term(), ticks.now(), nowNanos, leaseTerm, leased));
     }
 
     /**
@@ -133,18 +147,51 @@ public final class LinearizableReads {
     }
 
     /**
-     * Returns the reply to a follower's ReadIndex request if this leader's lease can answer it. Otherwise it returns
-     * null, and the Raft core must handle the message.
+     * Returns the reply to a follower's ReadIndex request if this leader's lease or the follower's term confirms it.
+     * Otherwise it returns null, and the Raft core must handle the message.
      */
-    public Message.@Nullable ReadIndexReply answerFromLease(Message message) {
-        if (!(message instanceof Message.ReadIndex request) || !PendingReads.isLeased(request)) {
+    public Message.@Nullable ReadIndexReply answerWithoutHeartbeats(Message message) {
+        if (!(message instanceof Message.ReadIndex request)) {
             return null;
         }
-        long index = leasedIndex();
+        long index = -1;
+        if (PendingReads.isLeased(request)) {
+            index = leasedIndex();
+        } else if (isConfirmedBy(request.from(), PendingReads.senderTerm(request))) {
+            index = core.committed();
+        }
         if (index < 0) {
             return null;
         }
         return new Message.ReadIndexReply(id, request.from(), leadingTermNow(), index, request.entries());
+    }
+
+    /**
+     * Tells whether this node's commit index is a valid read index for a read, given that {@code follower} was in
+     * {@code term} after the read began.
+     *
+     * <p>That fact proves as much as the follower's response to a heartbeat, but only for this read. It must not reach
+     * the Raft core or the lease: the core would also confirm reads that began later than this one, and the follower
+     * has not promised to withhold its vote.
+     */
+    private boolean isConfirmedBy(long follower, long term) {
+        ConfState configuration = nodeState.configuration();
+        return term != 0
+                && term == leadingTermNow()
+                && core.hasCommittedInTerm()
+                && isMajorityWith(follower, configuration.voters())
+                && (!configuration.isJoint() || isMajorityWith(follower, configuration.votersOutgoing()));
+    }
+
+    /** Tells whether this node and {@code follower} are a majority of the given voters. */
+    private boolean isMajorityWith(long follower, List<Long> voters) {
+        int count = 0;
+        for (long voter : voters) {
+            if (voter == id || voter == follower) {
+                count++;
+            }
+        }
+        return count > voters.size() / 2;
     }
 
     /**

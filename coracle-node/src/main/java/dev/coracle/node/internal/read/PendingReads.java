@@ -18,10 +18,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class PendingReads {
     /**
-     * The length in bytes of the context that identifies a ReadIndex request. The context consists of {@link #runId}
-     * and a sequence number. One extra byte is appended if the leader may respond based on its lease.
+     * The length of the ID with which the context of every ReadIndex request begins. The ID consists of {@link #runId}
+     * and a sequence number.
      */
-    private static final int CONTEXT_BYTES = 2 * Long.BYTES;
+    private static final int ID_BYTES = 2 * Long.BYTES;
+
+    /** The length of a context that lets the leader respond from its lease. Released leaders test only this length. */
+    private static final int LEASED_BYTES = ID_BYTES + 1;
+
+    /** The length of any other context, in which {@link #TERM_MARK}, the node's ID and its term follow the ID. */
+    private static final int WITH_TERM_BYTES = ID_BYTES + 3 * Long.BYTES;
+
+    /** "CoraTerm" in ASCII. It distinguishes a context with a term from the contexts of other Raft implementations. */
+    private static final long TERM_MARK = 0x436f72615465726dL;
 
     /**
      * A ReadIndex request and the reads that wait for its response.
@@ -38,23 +47,31 @@ final class PendingReads {
      */
     private final long runId;
 
+    private final long nodeId;
+
     private final ArrayDeque<Batch> asked = new ArrayDeque<>();
     private long lastRequestNumber;
 
-    PendingReads(RandomSource random) {
+    PendingReads(long nodeId, RandomSource random) {
+        this.nodeId = nodeId;
         runId = ((long) random.next(1 << 30) << 32) ^ random.next(1 << 30);
     }
 
     /**
-     * Registers a new ReadIndex request for these reads, and returns its unique context.
+     * Registers a new ReadIndex request for these reads, and returns its unique context. No read may be added to the
+     * request later.
      *
+     * @param term this node's term, read after all of {@code reads} began
      * @param leased whether the leader may answer from its lease
      */
-    Bytes ask(List<NodeRequest.Read> reads, long tick, long nowNanos, long leaderTerm, boolean leased) {
+    Bytes ask(List<NodeRequest.Read> reads, long term, long tick, long nowNanos, long leaderTerm, boolean leased) {
         lastRequestNumber++;
-        ByteBuffer buffer = ByteBuffer.allocate(leased ? CONTEXT_BYTES + 1 : CONTEXT_BYTES);
-        Bytes context =
-                Bytes.of(buffer.putLong(runId).putLong(lastRequestNumber).array());
+        ByteBuffer buffer = ByteBuffer.allocate(leased ? LEASED_BYTES : WITH_TERM_BYTES);
+        buffer.putLong(runId).putLong(lastRequestNumber);
+        if (!leased) {
+            buffer.putLong(TERM_MARK).putLong(nodeId).putLong(term);
+        }
+        Bytes context = Bytes.of(buffer.array());
         asked.addLast(new Batch(context, tick, nowNanos, leaderTerm, reads));
         return context;
     }
@@ -64,7 +81,21 @@ final class PendingReads {
      * contact a quorum.
      */
     static boolean isLeased(Message.ReadIndex request) {
-        return request.entries().size() == 1 && request.entries().get(0).payloadSize() == CONTEXT_BYTES + 1;
+        return request.entries().size() == 1 && request.entries().get(0).payloadSize() == LEASED_BYTES;
+    }
+
+    /**
+     * Returns the term in which the sender made a ReadIndex request. Returns 0 if the context has no term, or has that
+     * of another node whose request the sender has forwarded.
+     */
+    static long senderTerm(Message.ReadIndex request) {
+        byte[] context =
+                request.entries().size() == 1 ? request.entries().get(0).data() : null;
+        if (context == null || context.length != WITH_TERM_BYTES) {
+            return 0;
+        }
+        ByteBuffer in = ByteBuffer.wrap(context).position(ID_BYTES);
+        return in.getLong() == TERM_MARK && in.getLong() == request.from() ? in.getLong() : 0;
     }
 
     /**

@@ -244,6 +244,18 @@ public abstract class NodeRequest<T extends @Nullable Object> {
         }
     }
 
+    /** A linearizable read on behalf of a follower, which was in {@code term} after the read began. */
+    public static final class ForwardedRead extends Read {
+        public final long follower;
+        public final long term;
+
+        public ForwardedRead(long follower, long term, long deadlineNanos, Reply<? super Long> reply) {
+            super(true, false, deadlineNanos, reply);
+            this.follower = follower;
+            this.term = term;
+        }
+    }
+
     /** A request to read this node's state machine once it has applied a given index. */
     public static final class ReadAt extends Read {
         public final long index;

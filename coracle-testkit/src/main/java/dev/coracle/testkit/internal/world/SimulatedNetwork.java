@@ -38,6 +38,7 @@ public final class SimulatedNetwork {
         public int replayed;
         public int damaged;
         public int slow;
+        public long minDelayNanos = 30_000;
         public long maxDelayNanos = 500_000;
         long slowNanos = 50_000_000;
     }
@@ -51,7 +52,6 @@ public final class SimulatedNetwork {
         default void onSnapshot(Message.InstallSnapshot message, boolean failed) {}
     }
 
-    private static final long MIN_DELAY_NANOS = 30_000;
     private static final int REMEMBERED_FRAMES = 64;
 
     /** The state of one direction of the connection between two addresses. */
@@ -395,7 +395,7 @@ public final class SimulatedNetwork {
     }
 
     long delay() {
-        long nanos = MIN_DELAY_NANOS + random.nextLong(Math.max(1, conditions.maxDelayNanos));
+        long nanos = conditions.minDelayNanos + random.nextLong(Math.max(1, conditions.maxDelayNanos));
         return happens(conditions.slow) ? nanos + random.nextLong(conditions.slowNanos) : nanos;
     }
 

@@ -1,0 +1,57 @@
+package dev.coracle.internal.route;
+
+import dev.coracle.internal.command.QueryTask;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.FollowerTerm;
+import dev.coracle.internal.rpc.RpcClientUtils;
+import dev.coracle.node.NodeView;
+import dev.coracle.node.RaftNode;
+import dev.coracle.raft.RoleName;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Attaches the local follower's term to the queries that it sends to its leader, which can then save a round of
+ * heartbeats. See {@link RaftNode#forwardedRead}. Thread-safe.
+ */
+final class FollowerTermAttacher {
+    private final LeaderLocator locator;
+
+    /** The last term whose leader did not know {@link CallKind#FOLLOWER_QUERY}. An upgrade of it ends that term. */
+    private volatile @Nullable FollowerTerm refused;
+
+    FollowerTermAttacher(LeaderLocator locator) {
+        this.locator = locator;
+    }
+
+    /** Returns the task to send in one attempt, which is {@code task} itself unless the term can be attached. */
+    LeaderTask<?> attach(LeaderTask<?> task, RequestDestination destination) {
+        if (!(task instanceof QueryTask<?> query) || query.kind() != CallKind.QUERY || destination.relays()) {
+            return task;
+        }
+        RaftNode node = locator.localNode(destination.target().clusterId);
+        if (node == null) {
+            return task;
+        }
+        NodeView view = node.view();
+        FollowerTerm sender = new FollowerTerm(node.id(), view.term());
+        boolean follows =
+                view.role() == RoleName.FOLLOWER && destination.leaderOf(view.leader()) == destination.leader();
+        // Check for a stop after reading the view. A stopped node may have been restarted and be in a later term.
+        return follows && !node.hasStopped() && !sender.equals(refused) ? query.sentBy(sender) : task;
+    }
+
+    /**
+     * Returns whether a call has failed only because the leader's release does not accept a term. If so, no term is
+     * attached to the further attempts and queries for that leader.
+     */
+    boolean maybeFallBack(LeaderTask<?> sent, Throwable error) {
+        if (sent instanceof QueryTask<?> query
+                && query.sender() != null
+                && RpcClientUtils.isUnknownKind(CallKind.FOLLOWER_QUERY, RpcClientUtils.text(error))) {
+            refused = query.sender();
+            return true;
+        }
+        return false;
+    }
+}
