@@ -1,6 +1,7 @@
 package dev.coracle.race;
 
 import dev.coracle.benchmarks.MachineDescription;
+import dev.coracle.race.distance.DistanceBenchmarkCommand;
 import dev.coracle.race.effects.OutboxBenchmarkCommand;
 import dev.coracle.race.entities.EntityBenchmarkCommand;
 import dev.coracle.race.entities.SpringBenchmarkCommand;
@@ -25,7 +26,8 @@ import picocli.CommandLine.Spec;
             MultiGroupBenchmarkCommand.class,
             OutboxBenchmarkCommand.class,
             EntityBenchmarkCommand.class,
-            SpringBenchmarkCommand.class
+            SpringBenchmarkCommand.class,
+            DistanceBenchmarkCommand.class
         },
         description = {
             "Benchmarks Coracle and other Raft implementations under the same load.",

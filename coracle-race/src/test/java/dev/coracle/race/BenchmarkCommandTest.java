@@ -40,6 +40,9 @@ class BenchmarkCommandTest {
             --turns=5                      | --turns: 5 must be left out for ratis, which steps down
             store --turns=0                | --turns, --seconds and --warm-seconds must be at least 1
             groups --seconds=0             | --turns, --seconds and --warm-seconds must be at least 1
+            distance --round-trip=0        | --round-trip: 0 must be from 1 to 200
+            distance --sync=101            | --sync: 101 must be from 1 to 100
+            distance --rate=0              | --rate: 0 must be from 1 to 10000
             entities --accounts=0          | --accounts: 0 must be from 1 to 1000000
             entities --postgres=missing    | --postgres: missing must name a folder with initdb
             spring --postgres=missing      | --postgres: missing must name a folder with initdb
