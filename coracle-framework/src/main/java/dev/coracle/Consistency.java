@@ -4,7 +4,8 @@ package dev.coracle;
 public enum Consistency {
     /**
      * The read sees every write that was acknowledged before the read started. It costs one round trip between the
-     * leader and a majority, which concurrent reads share.
+     * leader and a majority, which concurrent reads share. A follower needs another round trip to the leader, unless it
+     * is one of at most three voters.
      */
     LINEARIZABLE,
     /**
