@@ -160,7 +160,7 @@ public interface EntityType<S> {
 
     /**
      * Returns a copy of this entity type that uses a function to convert stored states from a former class to the
-     * current one.
+     * current one. The current class needs a higher {@link SchemaRevision}.
      *
      * <pre>{@code
      * TYPE.migrate(AccountV1.class, old -> new Account(BigDecimal.valueOf(old.cents(), 2)))
@@ -181,9 +181,9 @@ public interface EntityType<S> {
      * If the function throws, the request that read the value fails, and the value stays unchanged. An older version of
      * the application cannot read a converted value.
      *
-     * <p>Annotate both classes with a {@link SchemaRevision}, and give {@code current} the higher one. Without revisions,
-     * Coracle must infer from a value's fields whether the value needs the function, and a new cluster cannot notice that
-     * the function was deleted.
+     * <p>Annotate both classes with a {@link SchemaRevision}, and give {@code current} the higher one. Otherwise
+     * {@link TestEntities#checkSchema} refuses a new function between records or enums, and so does a host whose stored
+     * values would skip it.
      *
      * @param former a class with the fields or constants that {@code current} had before. To convert a class that was
      *     removed from a sealed interface, keep that class's simple name, and pass the interface as {@code current}
