@@ -15,8 +15,9 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "coracle",
         header = {
-            "Coracle is a Java library that keeps your application's state consistent and",
-            "durable across several instances, without a database or a coordination server.",
+            "Coracle is Raft for Java, with the log, the network and the operator's tools",
+            "included. Three instances of your application share durable state without a",
+            "database, and keep working when one of them fails.",
             "",
         },
         description = {

@@ -2,8 +2,8 @@ package dev.coracle.cli.manual;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.testsupport.Ports;
 import java.nio.file.Path;
-import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -12,35 +12,60 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The README's state machine runs, and its command installs all. {@code .ci/newcomer} follows its other steps. */
+/** The README's programs run, and its command installs all. {@code .ci/newcomer} follows its other steps. */
 class ReadmeTest {
     private static final String INSTALL = "(?m)^    mvn install (.*)";
     private static final String DEPENDENCY =
             "<dependency>\\s*<groupId>dev.coracle</groupId>\\s*<artifactId>(.*?)</artifactId>";
 
+    private static final String BANK = """
+
+        ```java
+        public final class Bank {
+            public static void main(String[] arguments) throws Exception {
+                try (RaftHost host = Account.TYPE.addTo(RaftHost.builder(), 4)
+                        .raftAddress("127.0.0.1:0").dataDirectory(Path.of("bank")).start()) {
+                    var controller = new AccountController(Entities.of(host, Account.TYPE));
+                    long balance = controller.book("alice", 42, "key").get();
+                    System.out.println(balance + " and " + controller.book("alice", 42, "key").get());
+                }
+            }
+        }
+        ```
+        """;
+
     private final Page readme = Page.read("README.md");
 
     @Test
     @Tag("slow")
-    void theProgramCountsAndWaits(@TempDir Path folder) throws Exception {
-        // Any port will do here, and the README's may be taken.
-        Page page = new Page(readme.name(), readme.text().replace("127.0.0.1:60061", "127.0.0.1:0"));
-        try (Program program = new Program(page, "Main", folder)) {
-            Process process = program.start("").process();
-            program.await("42 twice", lines -> Collections.frequency(lines, "42") == 2);
-            process.destroy();
-            assertThat(process.waitFor()).as("ended by the signal alone").isNotZero();
+    void threeMembersCount(@TempDir Path folder) throws Exception {
+        // The README's ports may be taken. Each process gets a whole address in place of its last digit.
+        List<String> addresses = Ports.addresses(3);
+        String text = readme.text()
+                .replace("\"127.0.0.1:6106\" + id[0]", "id[0]")
+                .replace("\"counter\" + id[0]", "id[0].replace(':', '-')");
+        for (int i = 0; i < 3; i++) {
+            text = text.replace("127.0.0.1:6106" + (i + 1), addresses.get(i));
+        }
+        try (Program program = new Program(new Page(readme.name(), text), "Counter", folder)) {
+            for (String address : addresses) {
+                program.start(address);
+            }
+            for (String sum : List.of("sum 1", "sum 2", "sum 3")) {
+                program.await(sum, lines -> lines.contains(sum));
+            }
+            program.await("read 3", lines -> lines.contains("read 3"));
+            assertThat(program.living()).hasSize(3);
         }
     }
 
     @Test
     @Tag("slow")
-    void theEntitiesBookAndEnd(@TempDir Path folder) throws Exception {
-        Page page = new Page(readme.name(), readme.text().replace("127.0.0.1:60061", "127.0.0.1:0"));
-        try (Program program = new Program(page, "Bank", folder)) {
-            Process process = program.start("").process();
-            program.await("42", lines -> lines.contains("42"));
-            assertThat(process.waitFor()).isZero();
+    void theControllerBooksARetryOnce(@TempDir Path folder) throws Exception {
+        try (Program program = new Program(new Page(readme.name(), readme.text() + BANK), "Bank", folder)) {
+            Program.Run run = program.start("");
+            program.await(List.of(run), "42 and 42", lines -> lines.contains("42 and 42"));
+            assertThat(run.process().waitFor()).isZero();
         }
     }
 
