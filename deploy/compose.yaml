@@ -10,10 +10,9 @@ x-member: &member
 services:
   coracle-1:
     <<: *member
-    # This member bootstraps the cluster. If it loses its volume, it uses the other members' addresses to rejoin.
     command: >-
       memstore --raft-addr 0.0.0.0:60061 --advertise-addr coracle-1:60061 --web-server 0.0.0.0:8001 --data-dir /data
-      --companions coracle-2:60061,coracle-3:60061
+      --founders coracle-1:60061,coracle-2:60061,coracle-3:60061
     # The web server has no authentication, so its port is published only on this machine.
     ports: ["127.0.0.1:8001:8001"]
     volumes: ["coracle-1:/data"]
@@ -21,14 +20,14 @@ services:
     <<: *member
     command: >-
       memstore --raft-addr 0.0.0.0:60061 --advertise-addr coracle-2:60061 --web-server 0.0.0.0:8001 --data-dir /data
-      --peer-addr coracle-1:60061
+      --founders coracle-1:60061,coracle-2:60061,coracle-3:60061
     ports: ["127.0.0.1:8002:8001"]
     volumes: ["coracle-2:/data"]
   coracle-3:
     <<: *member
     command: >-
       memstore --raft-addr 0.0.0.0:60061 --advertise-addr coracle-3:60061 --web-server 0.0.0.0:8001 --data-dir /data
-      --peer-addr coracle-1:60061
+      --founders coracle-1:60061,coracle-2:60061,coracle-3:60061
     ports: ["127.0.0.1:8003:8001"]
     volumes: ["coracle-3:/data"]
 

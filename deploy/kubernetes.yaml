@@ -98,17 +98,13 @@ spec:
             #- {name: CORACLE_TLS_FILE, value: /tls/cluster.pem}
             # With less than 2 GiB or two CPUs, Java may default to the Serial collector, which pauses the process for a whole collection.
             - {name: JAVA_TOOL_OPTIONS, value: "-XX:+UseG1GC"}
-          # Only coracle-0 may bootstrap the cluster. If it has lost its volume, it joins the other members instead.
-          command:
-            - sh
-            - -c
-            - |
-              case $POD_NAME in
-                coracle-0) others="--companions coracle-1.coracle:60061,coracle-2.coracle:60061" ;;
-                *) others="--peer-addr coracle-0.coracle:60061" ;;
-              esac
-              exec coracle memstore --raft-addr 0.0.0.0:60061 --advertise-addr "$POD_NAME.coracle:60061" \
-                --web-server 0.0.0.0:8001 --data-dir /data $others
+          args:
+            - memstore
+            - --founders=coracle-0.coracle:60061,coracle-1.coracle:60061,coracle-2.coracle:60061
+            - --raft-address=0.0.0.0:60061
+            - --advertise-address=$(POD_NAME).coracle:60061
+            - --web-server=0.0.0.0:8001
+            - --data-directory=/data
           ports:
             - {name: raft, containerPort: 60061}
             - {name: web, containerPort: 8001}

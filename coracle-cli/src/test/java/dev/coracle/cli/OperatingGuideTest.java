@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -102,9 +103,11 @@ class OperatingGuideTest {
         follow("export CORACLE_CACERT=.*", "");
 
         open("start-a-cluster");
-        follow("./coracle store .*:60061 .*", "store ready: id 1, .*");
-        follow("./coracle store .*:60062 .*", "store ready: id 2, .*");
-        follow("./coracle store .*:60063 .*", "store ready: id 3, .*");
+        // The initial members wait for each other, and get their IDs in the order of their addresses.
+        List<Process> founders = List.of(launch(commands.next()), launch(commands.next()), launch(commands.next()));
+        for (int i = 0; i < founders.size(); i++) {
+            assertThat(awaitReady(founders.get(i))).startsWith("store ready: id " + (i + 1) + ", ");
+        }
         follow("export CORACLE_AT=.*", "");
         followStatus();
         follow("curl .*/health/ready", ".+");
@@ -171,7 +174,8 @@ class OperatingGuideTest {
         assertThat(recover).isEqualTo("./coracle cluster recover data1");
         assertThat(run("echo | " + recover, 1)).contains("its last entry: term ", "nothing was changed");
         assertThat(run("echo data1 | " + recover, 0)).contains("done: start the member as usual");
-        start("./coracle store --raft-address 127.0.0.1:60061 --data-dir data1 --companions 127.0.0.1:60062");
+        start("./coracle store --raft-address 127.0.0.1:60061 --data-dir data1"
+                + " --founders 127.0.0.1:60061,127.0.0.1:60062,127.0.0.1:60063");
         assertThat(addAVisit("60061")).isEqualTo(3);
         assertThat(run("./coracle cluster members --at 127.0.0.1:60061", 0)).matches("1 .* leader");
     }
@@ -230,11 +234,19 @@ class OperatingGuideTest {
 
     /** Starts a member, and returns the line that tells that it is ready. */
     private String start(String command) throws IOException {
+        return awaitReady(launch(command));
+    }
+
+    private Process launch(String command) throws IOException {
         // So that a signal to the process reaches the member and not a shell.
         Process member = builder("exec " + command).start();
         Matcher port = PORT.matcher(command);
         assertThat(port.find()).isTrue();
         members.put(port.group(2), member);
+        return member;
+    }
+
+    private static String awaitReady(Process member) throws IOException {
         StringBuilder printed = new StringBuilder();
         for (String line = member.inputReader().readLine();
                 line != null;
@@ -244,7 +256,7 @@ class OperatingGuideTest {
             }
             printed.append(line).append('\n');
         }
-        throw new AssertionError(command + " has ended:\n" + printed);
+        throw new AssertionError("the member has ended:\n" + printed);
     }
 
     private void kill(String port) {
