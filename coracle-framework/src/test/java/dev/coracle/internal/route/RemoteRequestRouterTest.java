@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Caller;
 import dev.coracle.Codec;
+import dev.coracle.Consistency;
+import dev.coracle.codec.EtcdConfChangeCodec;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
@@ -22,7 +24,17 @@ import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
+import dev.coracle.node.MemoryLogStore;
+import dev.coracle.node.MemorySnapshotStore;
+import dev.coracle.node.NodeConfig;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.StateMachine;
+import dev.coracle.node.Transport;
+import dev.coracle.raft.Bytes;
+import dev.coracle.raft.Message;
 import dev.coracle.transport.grpc.CallException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -44,7 +56,7 @@ class RemoteRequestRouterTest {
 
     private record Due(long nanos, long number, Runnable task) {}
 
-    private record Sent(String address, boolean relayed, CompletableFuture<byte[]> reply) {}
+    private record Sent(String address, int kind, byte[] request, boolean relayed, CompletableFuture<byte[]> reply) {}
 
     private final PriorityQueue<Due> timer =
             new PriorityQueue<>(Comparator.comparingLong(Due::nanos).thenComparingLong(Due::number));
@@ -59,6 +71,7 @@ class RemoteRequestRouterTest {
     private long tasks;
     private long leader = 1;
     private long slowQuery;
+    private RaftNode local;
 
     private final class Hosts extends GroupLeaderHostLocator {
         final MonitoredPeerRegistry peers;
@@ -76,6 +89,11 @@ class RemoteRequestRouterTest {
                     .toList();
             ImmutableGroupProperties traits = new ImmutableGroupProperties("type", "", false);
             return choose(attempt, now, new GroupMetadata(1, "group", traits, GROUP, List.of(1L, 2L, 3L), 0, replicas));
+        }
+
+        @Override
+        public RaftNode localNode(long clusterId) {
+            return local;
         }
 
         @Override
@@ -115,7 +133,7 @@ class RemoteRequestRouterTest {
             public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
                 CompletableFuture<byte[]> reply = new CompletableFuture<>();
                 if (kind != CallKind.MEMBERS.number()) {
-                    sent.add(new Sent(address, request[0] != 0, reply));
+                    sent.add(new Sent(address, kind, request, request[0] != 0, reply));
                 } else if (!silent.contains(address)) {
                     reply.complete(new MemberList(
                                     leader,
@@ -157,6 +175,89 @@ class RemoteRequestRouterTest {
 
     private void query() {
         send(new QueryTask<>(QUESTION, Codec.int64(), null, false));
+    }
+
+    /** Makes the local replica, which is member 3, follow a leader in a term. */
+    private void follow(long member, long term) {
+        if (local == null) {
+            local = new RaftNode(
+                    NodeConfig.builder().id(3).build(),
+                    new MemoryLogStore(new MemorySnapshotStore(), 1 << 30),
+                    new MemorySnapshotStore(),
+                    idle(Transport.class),
+                    idle(StateMachine.class),
+                    bound -> 0,
+                    EtcdConfChangeCodec.INSTANCE);
+        }
+        local.inbound().offer(0, new Message.Heartbeat(member, 3, term, 0, Bytes.EMPTY));
+        local.agents().get(0).doWork(nowNanos);
+        assertThat(local.view().term()).isEqualTo(term);
+    }
+
+    /** Returns an implementation whose abstract methods do nothing. */
+    private static <T> T idle(Class<T> type) {
+        return type.cast(Proxy.newProxyInstance(
+                type.getClassLoader(),
+                new Class<?>[] {type},
+                (proxy, method, arguments) ->
+                        method.isDefault() ? InvocationHandler.invokeDefault(proxy, method, arguments) : null));
+    }
+
+    private void refuseLastCall(String text) {
+        sent.get(sent.size() - 1)
+                .reply
+                .completeExceptionally(new CallException(CallException.Kind.REFUSED, false, text));
+    }
+
+    private List<Integer> kinds() {
+        return sent.stream().map(Sent::kind).toList();
+    }
+
+    @Test
+    void aFollowersQueryCarriesItsIdAndTerm() {
+        follow(1, 7);
+        query();
+
+        assertThat(kinds()).containsExactly(26);
+        assertThat(sent.get(0).request).asHexString().endsWith("0000000000000003" + "0000000000000007" + "01");
+    }
+
+    @Test
+    void anOlderLeaderIsOfferedATermOnlyOnce() {
+        follow(1, 7);
+        query();
+        refuseLastCall("request of kind 26: kind: 26 is not known here");
+        query();
+        assertThat(kinds()).containsExactly(26, 20, 20);
+
+        follow(1, 8);
+        query();
+        assertThat(kinds()).containsExactly(26, 20, 20, 26);
+        assertThat(failures).isEmpty();
+    }
+
+    @Test
+    void anotherRefusalFailsOnlyItsQuery() {
+        follow(1, 7);
+        query();
+        refuseLastCall("the response is too large");
+        query();
+
+        assertThat(kinds()).containsExactly(26, 26);
+        assertThat(failures).hasSize(1);
+    }
+
+    @Test
+    void noTermGoesWithALeaseQueryToAnotherMemberOrFromAStoppedNode() {
+        follow(1, 7);
+        send(new QueryTask<>(QUESTION, Codec.int64(), null, false, Consistency.LEASE));
+        follow(2, 8);
+        query();
+        follow(1, 9);
+        local.close();
+        query();
+
+        assertThat(kinds()).containsExactly(25, 20, 20);
     }
 
     private void breakLastCall() {
