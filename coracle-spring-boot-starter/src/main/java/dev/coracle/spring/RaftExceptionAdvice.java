@@ -21,8 +21,8 @@ import org.springframework.web.bind.annotation.ControllerAdvice;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 
 /**
- * Turns a {@link RaftException} from a controller into a problem detail (RFC 9457) that tells the caller whether to
- * retry. The application's own exception handlers take precedence.
+ * Turns a {@link RaftException} from a controller into a problem detail (RFC 9457) that tells the caller the outcome
+ * of the failed operation. The application's own exception handlers take precedence.
  *
  * <p>The exception's message is meant for operators and may contain members' addresses, so it is logged but not sent to
  * the caller. Only if the application itself refused a command does the response include the reason.
@@ -154,17 +154,22 @@ class RaftExceptionAdvice {
         };
     }
 
+    /** Describes only the failed operation, because the controller may have run other commands before it. */
     private static String detail(RaftException failure) {
+        return outcome(failure) + " An earlier command of this request may have been applied.";
+    }
+
+    private static String outcome(RaftException failure) {
         if (failure.kind() == RaftException.Kind.RESULT_GONE) {
-            return "The request was already processed, but its result is no longer available.";
+            return "An operation was already processed, but its result is no longer available.";
         }
         if (Phrase.REUSED_KEY.begins(failure.getMessage())) {
-            return "The idempotency key was already used for another request. Use a unique key for each request.";
+            return "The idempotency key was already used for another command. Use a unique key for each command.";
         }
         return switch (failure.certainty()) {
-            case NOT_DONE -> "The request had no effect, and would fail again.";
-            case RETRY -> "The request had no effect, and can be retried.";
-            case UNKNOWN -> "The outcome of the request is unknown. Check the result before you retry.";
+            case NOT_DONE -> "An operation failed without effect, and would fail again.";
+            case RETRY -> "An operation failed without effect, and may succeed later.";
+            case UNKNOWN -> "The outcome of an operation is unknown. Check the result before you retry.";
         };
     }
 }

@@ -13,6 +13,10 @@ import dev.coracle.RaftException;
 import dev.coracle.RaftException.Certainty;
 import dev.coracle.RaftException.Kind;
 import dev.coracle.effects.Once;
+import dev.coracle.entities.Command;
+import dev.coracle.entities.Entity;
+import dev.coracle.entities.EntityType;
+import dev.coracle.entities.TestEntities;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -114,6 +118,15 @@ class RaftExceptionAdviceTest {
             return raft.read(sum -> 1 / sum.value()).get();
         }
 
+        @GetMapping("/checkout")
+        Order checkout() {
+            TestEntities test = TestEntities.of(ORDERS);
+            test.call(ORDERS, "a", new Checkout());
+            var paid = test.entities(ORDERS).of("a").await(Order::paid, Duration.ofSeconds(1));
+            test.advance(Duration.ofSeconds(1));
+            return paid.join();
+        }
+
         @GetMapping("/own")
         long own() {
             try {
@@ -124,6 +137,31 @@ class RaftExceptionAdviceTest {
         }
     }
 
+    record Order(boolean paid) {}
+
+    sealed interface Request {}
+
+    record Checkout() implements Request, Command<Order, Void> {
+        @Override
+        public Void run(Entity<Order> order) {
+            order.create(new Order(false));
+            return null;
+        }
+    }
+
+    private static final EntityType<Order> ORDERS = EntityType.of("orders", Order.class, Request.class);
+
+    @Test
+    void aTimedOutWaitDoesNotDenyAnEarlierCommand() throws Exception {
+        MockHttpServletResponse answer = answer("/checkout");
+
+        assertThat(answer.getStatus()).isEqualTo(503);
+        assertThat(answer.getContentAsString())
+                .contains("\"kind\":\"TIMED_OUT\"", "\"certainty\":\"RETRY\"")
+                .contains("An earlier command of this request may have been applied.")
+                .doesNotContain("The request", "can be retried");
+    }
+
     @Test
     void failuresSayWhatTheCallerMayConclude() throws Exception {
         for (String path : new String[] {"/waits", "/future"}) {
@@ -131,7 +169,10 @@ class RaftExceptionAdviceTest {
             assertThat(answer.getStatus()).isEqualTo(400);
             assertThat(answer.getContentType()).isEqualTo("application/problem+json");
             assertThat(answer.getContentAsString())
-                    .contains("\"kind\":\"TOO_LARGE\"", "\"certainty\":\"NOT_DONE\"", "The request had no effect")
+                    .contains(
+                            "\"kind\":\"TOO_LARGE\"",
+                            "\"certainty\":\"NOT_DONE\"",
+                            "An operation failed without effect")
                     .doesNotContain("5 bytes");
             assertThat(answer.getHeader(HttpHeaders.RETRY_AFTER)).isNull();
         }
