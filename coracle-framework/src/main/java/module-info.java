@@ -14,7 +14,8 @@ module dev.coracle {
     exports dev.coracle;
     exports dev.coracle.effects;
     exports dev.coracle.internal.command to
-            dev.coracle.entities;
+            dev.coracle.entities,
+            dev.coracle.metrics;
     exports dev.coracle.internal.records to
             dev.coracle.entities;
     exports dev.coracle.internal.settings to

@@ -14,7 +14,7 @@ import java.util.List;
  * modules may use none of them, unless they are friends.
  *
  * @param api the module's exported package; the internal ones are below its subpackage {@code internal}
- * @param friends the other packages that may use the internal ones, such as those of modules to which they are exported
+ * @param friends the other packages or classes that may use the internal ones, such as those of modules to which they are exported
  */
 record PackageOrder(String api, List<String> entryPoints, List<String> packages, List<String> friends) {
     PackageOrder(String api, List<String> entryPoints, List<String> packages) {
@@ -99,7 +99,11 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                         "hosts.replicas",
                         "hosts.admin",
                         "hosts"),
-                List.of(root + ".effects", root + ".entities.internal", root + ".etcd"));
+                List.of(
+                        root + ".effects",
+                        root + ".entities.internal",
+                        root + ".etcd",
+                        root + ".metrics.EntityReadMeters"));
     }
 
     static PackageOrder ofTransport(String root) {
@@ -195,7 +199,7 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
         if (!isInternal(origin)) {
             return !isInternal(target)
                     || origin.getPackageName().equals(api)
-                    || friends.stream().anyMatch(origin.getPackageName()::startsWith);
+                    || friends.stream().anyMatch(origin.getName()::startsWith);
         }
         return isInternal(target) ? position(target) <= position(origin) : !isEntryPoint(target);
     }

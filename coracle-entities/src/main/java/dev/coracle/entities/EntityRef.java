@@ -64,7 +64,7 @@ public interface EntityRef<S> {
      *
      * <p>The future fails with a {@code RaftException} of kind {@code TIMED_OUT} after the timeout, and of kind
      * {@code OVERLOADED} if the host or client already has 10,000 waits for the entity's shard. If the condition throws,
-     * the future fails with that exception.
+     * the future fails with that exception. The certainty of a failure says nothing about earlier commands.
      *
      * @param condition a test of the state. It runs on the callback threads of the host or client, and must not block
      * @param timeout the maximum time to wait, greater than 0

@@ -97,6 +97,7 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
             new PlacementMeters(() -> leadsHosts(host), observer.placementOf(host), System::nanoTime)
                     .bindTo(registry, this.tags, registrations);
             EffectMeters.bind(host, registry, this.tags, registrations);
+            EntityReadMeters.bind(registry, this.tags, registrations);
         };
         observer.observeHost();
     }

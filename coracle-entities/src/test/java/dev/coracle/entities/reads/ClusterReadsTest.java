@@ -11,10 +11,12 @@ import dev.coracle.entities.EntityType;
 import dev.coracle.entities.reads.Orders.Data;
 import dev.coracle.entities.reads.Orders.Status;
 import dev.coracle.entities.reads.Orders.Stored;
+import dev.coracle.internal.command.EntityReadCounters;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -73,6 +75,63 @@ class ClusterReadsTest {
         assertThat(stale.find().join()).isPresent();
         cluster.processes.isolate(follower);
         assertThat(cluster.succeeds(stale.find())).isFalse();
+    }
+
+    @Test
+    void aRestartedReplicaAsksTheLeaderUntilItHasCaughtUp() {
+        put("a").join();
+        int follower = (cluster.leaderOf("a") + 1) % 3;
+        cluster.close(follower);
+        cluster.processes.crash(follower);
+        put("b").join();
+        Entities<Stored> stale =
+                Entities.of(cluster.join(cluster.start(follower, TYPE)), TYPE).withConsistency(Consistency.STALE);
+
+        for (int i = 0; i < 200; i++) {
+            assertThat(stale.of("b").find().join()).isPresent();
+            cluster.processes.run(Duration.ofMillis(10));
+        }
+        cluster.processes.isolate(follower);
+        assertThat(stale.withTimeout(Duration.ofMillis(100)).of("b").find().join())
+                .isPresent();
+    }
+
+    @Test
+    void aRestartedReplicaServesStaleReadsIfNoLeaderIsReachable() {
+        put("a").join();
+        cluster.processes.run(Duration.ofSeconds(1));
+        IntStream.range(0, 3).forEach(cluster::close);
+        IntStream.range(0, 3).forEach(cluster.processes::crash);
+        Entities<Stored> stale =
+                Entities.of(cluster.join(cluster.start(0, TYPE)), TYPE).withConsistency(Consistency.STALE);
+
+        assertThat(stale.of("a").find().join()).isPresent();
+    }
+
+    @Test
+    void aNewWaitDoesNotTestTheOtherWaitsAgain() {
+        put("a").join();
+        AtomicInteger tests = new AtomicInteger();
+        long before = EntityReadCounters.PENDING_WAITS.sum();
+        var first = orders.of("a")
+                .await(order -> tests.incrementAndGet() > 0 && order.data().euros() == 2, HOUR);
+        IntStream.range(0, 5)
+                .forEach(i -> orders.of("a").await(order -> true, HOUR).join());
+        assertThat(tests).hasValue(1);
+        assertThat(EntityReadCounters.PENDING_WAITS.sum()).isEqualTo(before + 1);
+
+        orders.of("a").call(Orders.put(1, Data.of(Status.PAYING, 2))).join();
+        assertThat(first.join().data().euros()).isEqualTo(2);
+        assertThat(EntityReadCounters.PENDING_WAITS.sum()).isEqualTo(before);
+    }
+
+    @Test
+    void aTimedOutWaitSaysWhetherTheEntityExists() {
+        put("a").join();
+        assertThatThrownBy(orders.of("a").await(order -> false, Duration.ofSeconds(1))::join)
+                .hasMessageContaining("did not satisfy the condition");
+        assertThatThrownBy(orders.of("b").await(order -> true, Duration.ofSeconds(1))::join)
+                .hasMessageContaining("does not exist");
     }
 
     @Test

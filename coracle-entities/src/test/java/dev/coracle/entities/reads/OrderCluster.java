@@ -45,7 +45,7 @@ final class OrderCluster implements AutoCloseable {
         awaitHealthy();
     }
 
-    private CompletableFuture<RaftHost> start(int host, EntityType<?> type) {
+    CompletableFuture<RaftHost> start(int host, EntityType<?> type) {
         processes.host(host).synchronizeCalendar();
         SimProcess process = processes.boot(processes.host(host));
         var group = ShardGroupTypeFactory.of(type, name -> new InMemoryShard(type, name));

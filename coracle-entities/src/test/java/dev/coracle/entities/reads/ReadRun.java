@@ -2,12 +2,12 @@ package dev.coracle.entities.reads;
 
 import dev.coracle.Consistency;
 import dev.coracle.GroupRestore;
+import dev.coracle.RaftException;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.EntityRef;
 import dev.coracle.entities.EntityTransfer;
 import dev.coracle.entities.EntityType;
-import dev.coracle.entities.Page;
 import dev.coracle.entities.reads.Orders.Customer;
 import dev.coracle.entities.reads.Orders.Data;
 import dev.coracle.entities.reads.Orders.Status;
@@ -71,6 +71,11 @@ public final class ReadRun {
                 return "";
             } catch (AssertionError violation) {
                 return violation.getMessage();
+            } catch (CompletionException e) {
+                if (e.getCause() instanceof AssertionError violation) {
+                    return violation.getMessage();
+                }
+                throw e;
             } finally {
                 run.cluster.close();
             }
@@ -97,6 +102,9 @@ public final class ReadRun {
             search();
             writeDuring(() -> {});
             search();
+            if (random.nextInt(3) == 0) {
+                searchConcurrently();
+            }
         }
     }
 
@@ -144,31 +152,63 @@ public final class ReadRun {
     }
 
     private void search() {
-        Data like = newData();
-        compare("status", like.status(), data -> data.status() == like.status());
-        compare(
-                "customer.id",
-                like.customer().map(Customer::id),
-                data -> data.customer().equals(like.customer()));
-        compare("amount", like.euros() * (release == 3 ? 100 : 1), data -> data.euros() == like.euros());
+        startSearches().forEach(cluster::join);
     }
 
-    private void compare(String field, Object value, Predicate<Data> filter) {
+    /** Fills the shards' queues of scans, and changes or pauses a leader meanwhile. Only a refusal may fail a search. */
+    private void searchConcurrently() {
+        var searches = IntStream.range(0, keys > 100 ? 30 : 300)
+                .mapToObj(i -> startSearches())
+                .flatMap(List::stream)
+                .toList();
+        cluster.join(CompletableFuture.anyOf(searches.toArray(CompletableFuture[]::new))
+                .handle((done, failure) -> true));
+        switch (random.nextInt(3)) {
+            case 0 -> cluster.succeeds(cluster.client.transferLeadership(anyShard(), anyHostId()));
+            case 1 -> cluster.processes.pause(cluster.leaderOf(anyKey()), Duration.ofSeconds(5));
+            default -> {}
+        }
+        for (CompletableFuture<?> search : searches) {
+            Throwable failure = cluster.join(search.handle((done, thrown) -> thrown));
+            if (failure != null && RaftException.of(failure).kind() != RaftException.Kind.OVERLOADED) {
+                cluster.join(search);
+            }
+        }
+        cluster.processes.run(Duration.ofSeconds(6));
+        cluster.awaitHealthy();
+    }
+
+    /** Starts a search by each field. A future fails with an {@code AssertionError} if its page is wrong. */
+    private List<CompletableFuture<?>> startSearches() {
+        Data like = newData();
+        return List.of(
+                compare("status", like.status(), data -> data.status() == like.status()),
+                compare(
+                        "customer.id",
+                        like.customer().map(Customer::id),
+                        data -> data.customer().equals(like.customer())),
+                compare("amount", like.euros() * (release == 3 ? 100 : 1), data -> data.euros() == like.euros()));
+    }
+
+    private CompletableFuture<?> compare(String field, Object value, Predicate<Data> filter) {
         String after = random.nextBoolean() ? "" : anyKey();
         int limit = 1 + random.nextInt(keys / 2);
         var expected = model.tailMap(after, false).entrySet().stream()
                 .filter(entry -> filter.test(entry.getValue()))
                 .toList();
-        Page<String, Stored> page = cluster.join(orders.withConsistency(Consistency.values()[random.nextInt(3)])
+        return orders.withConsistency(Consistency.values()[random.nextInt(3)])
                 .where(field, value)
-                .list(after, limit));
-        var found = page.entries().stream()
-                .map(entry -> Map.entry(entry.key(), entry.value().data()))
-                .toList();
-        require(
-                found.equals(expected.stream().limit(limit).toList()) && page.hasMore() == (expected.size() > limit),
-                Promise.SEARCH,
-                field + " = " + value + " finds " + page.keys());
+                .list(after, limit)
+                .thenAccept(page -> {
+                    var found = page.entries().stream()
+                            .map(entry -> Map.entry(entry.key(), entry.value().data()))
+                            .toList();
+                    require(
+                            found.equals(expected.stream().limit(limit).toList())
+                                    && page.hasMore() == (expected.size() > limit),
+                            Promise.SEARCH,
+                            field + " = " + value + " finds " + page.keys());
+                });
     }
 
     /** Starts a wait before an operation, and makes its condition true afterwards. */

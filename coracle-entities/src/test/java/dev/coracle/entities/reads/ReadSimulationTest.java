@@ -7,6 +7,7 @@ import dev.coracle.contracts.mutants.MutantDetectionHints;
 import dev.coracle.contracts.mutants.MutatingClassLoader;
 import dev.coracle.entities.reads.ReadRun.Promise;
 import dev.coracle.entities.simulation.EntityBugsTest;
+import dev.coracle.internal.command.EntityReadCounters;
 import java.util.List;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -38,6 +39,12 @@ class ReadSimulationTest {
                     "leader/FieldSearchStep",
                     "others.isEmpty()",
                     "true"),
+            bug(
+                    "a refused scan looks finished",
+                    Promise.SEARCH,
+                    "leader/ScanQueue",
+                    "EntityReadCounters.REFUSED_SCANS.increment();",
+                    "step.response.complete(ShardResponse.ofValue(FieldSearch.Candidates.CODEC.encode(new FieldSearch.Candidates(List.of(), null, List.of()))));"),
             bug(
                     "a waiter ignores a reported change",
                     Promise.WAIT,
@@ -71,7 +78,9 @@ class ReadSimulationTest {
                 .limit(Long.getLong("coracle.seeds", selected == null ? 10 : 1))
                 .mapToObj(seed -> DynamicTest.dynamicTest("seed " + seed, () -> {
                     System.out.println("ReadSimulationTest: seed " + seed);
+                    long refused = EntityReadCounters.REFUSED_SCANS.sum();
                     assertThat(ReadRun.failureOf(seed)).as("seed %d", seed).isEmpty();
+                    System.out.println("  refused scans: " + (EntityReadCounters.REFUSED_SCANS.sum() - refused));
                 }));
     }
 

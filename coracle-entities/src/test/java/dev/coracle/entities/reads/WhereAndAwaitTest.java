@@ -131,6 +131,7 @@ class WhereAndAwaitTest {
                 .hasMessage("field: \"customer.name\" does not exist; Customer has the fields [id]");
         assertThatThrownBy(() -> TYPE.index("text.")).hasMessageContaining("String is not a record");
         assertThatThrownBy(() -> TYPE.index("id").index("id")).hasMessageContaining("declared twice");
+        assertThatThrownBy(() -> items.where("customer", new Customer("ann"))).hasMessageContaining("\"customer.id\"");
         assertThatThrownBy(() -> items.where("weight", 1.0)).hasMessageContaining("has the type double");
         assertThatThrownBy(() -> items.where("status", "COOKING")).hasMessageContaining("needs the type Status");
         assertThatThrownBy(() -> items.where("count", "7")).hasMessageContaining("needs the type short");
@@ -154,6 +155,33 @@ class WhereAndAwaitTest {
         assertThat(flagged).isCompletedWithValue(FULL);
         test.advance(Duration.ofSeconds(1));
         assertThatThrownBy(() -> never.getNow(null)).hasMessageContaining("did not satisfy the condition within PT5S");
+    }
+
+    @Test
+    void aWaitForAMissingEntitySaysSo() {
+        TestEntities test = TestEntities.of(TYPE);
+        var wait = test.entities(TYPE).of("a").await(item -> true, Duration.ofSeconds(5));
+        test.advance(Duration.ofSeconds(5));
+        assertThatThrownBy(wait::join).hasMessageContaining("\"a\" does not exist");
+    }
+
+    @Test
+    void blockingOnAPendingWaitInAUnitTestThrows() {
+        EntityRef<Item> item = TestEntities.of(TYPE).entities(TYPE).of("a");
+        var wait = item.await(Item::flag, Duration.ofSeconds(5));
+        var composed = item.call(new Put(blank(""))).thenCompose(done -> item.await(Item::flag, Duration.ofSeconds(5)));
+        for (var pending : List.of(wait, wait.thenApply(Item::flag), composed)) {
+            assertThatThrownBy(pending::join).hasMessageContaining("TestEntities.advance");
+            assertThatThrownBy(pending::get).hasMessageContaining("TestEntities.advance");
+        }
+        assertThat(item.find().thenApplyAsync(Optional::isPresent).join()).isTrue();
+        assertThat(item.find().thenCompose(state -> {
+                    throw new IllegalStateException();
+                }))
+                .isCompletedExceptionally();
+
+        item.call(new Put(FULL)).join();
+        assertThat(List.of(wait.join(), composed.join())).containsOnly(FULL);
     }
 
     @Test

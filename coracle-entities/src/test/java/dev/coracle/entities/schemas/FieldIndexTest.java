@@ -97,6 +97,25 @@ class FieldIndexTest implements EntityShardRouter.Shard {
         EntityType<Order> TYPE = EntityType.of("orders", Order.class, Request.class);
     }
 
+    /** Has a function for a nested record, which contains only one of the indexed fields. */
+    interface NumberedCustomer {
+        record Customer(long id) {}
+
+        record Order(Status status, Optional<Customer> customer, int amount, long stamp) {}
+
+        sealed interface Request {}
+
+        record Put(Data data) implements Request, Command<Order, Void> {
+            @Override
+            public Void run(Entity<Order> order) {
+                return null;
+            }
+        }
+
+        EntityType<Order> TYPE = EntityType.of("orders", Order.class, Request.class)
+                .migrate(Orders.Customer.class, Customer.class, old -> new Customer(Long.parseLong(old.id())));
+    }
+
     private final RedeployableShard shard = new RedeployableShard();
     private int requests;
 
@@ -193,6 +212,19 @@ class FieldIndexTest implements EntityShardRouter.Shard {
                 .isEqualTo(basis + 1);
         assertThat(usesIndex(Orders.type(2), "amount", 99)).isTrue();
         assertThat(usesIndex(Orders.type(1), "amount", 99)).isTrue();
+    }
+
+    @Test
+    void aFunctionForANestedRecordKeepsTheIndexesOfOtherFields() {
+        fill(10, Orders.type(1).index("amount").index("customer.id"));
+        shard.caller(Orders.type(1))
+                .of("k99")
+                .call(Orders.put(1, new Data(Status.PAYING, Optional.of(new Customer("7")), 99, 0)))
+                .join();
+        shard.deploy(NumberedCustomer.TYPE.index("amount").index("customer.id"));
+
+        assertThat(usesIndex(NumberedCustomer.TYPE, "amount", 99)).isTrue();
+        assertThat(usesIndex(NumberedCustomer.TYPE, "customer.id", 7)).isFalse();
     }
 
     @Test

@@ -1,9 +1,16 @@
 package dev.coracle.internal.command;
 
 import dev.coracle.effects.Topic;
+import java.util.concurrent.Executor;
 
-/** Lets an entity shard control stale queries, handovers and the encoding of its events. Called from any thread. */
+/** Lets an entity shard control its queries, handovers and the encoding of its events. Called from any thread. */
 public interface EntityShardHooks {
+    /**
+     * Gives the shard an executor that runs tasks between its entries and queries. Called once, after
+     * {@code setEnvironment} and before the replica starts.
+     */
+    void setApplier(Executor applier);
+
     /** Returns whether this replica's state is usable for a stale query. */
     boolean servesStaleQueries();
 

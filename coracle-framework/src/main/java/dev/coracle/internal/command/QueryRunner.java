@@ -4,6 +4,7 @@ import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
 import dev.coracle.DiskStateMachine;
 import dev.coracle.QueryableStateMachine;
+import dev.coracle.RaftException;
 import dev.coracle.StateMachine;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.SchemaRecordingStateMachine;
@@ -67,6 +68,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
     private final LeaderRequestRouter route;
     private final DeferredRaftNodeReference node;
     private final long hangNanos;
+    private final StaleReadPolicy staleReads;
 
     /** The query that is running on the state machine's thread, or null. */
     private volatile @Nullable Running running;
@@ -117,6 +119,20 @@ public final class QueryRunner<C, R extends @Nullable Object> {
         this.route = route;
         this.node = node;
         this.hangNanos = HANG_TIMEOUTS * electionNanos;
+        staleReads = new StaleReadPolicy(node, route, electionNanos);
+        if (machine instanceof EntityShardHooks shard) {
+            shard.setApplier(this::runOnApplier);
+        }
+    }
+
+    private void runOnApplier(Runnable task) {
+        if (!route.hasStopped()) {
+            node.readAt(
+                    0,
+                    route.nanoTime() + hangNanos,
+                    ReplyCallbackFactory.of(
+                            index -> task.run(), failure -> route.schedule(() -> runOnApplier(task), CHECK_NANOS)));
+        }
     }
 
     /**
@@ -174,8 +190,21 @@ public final class QueryRunner<C, R extends @Nullable Object> {
         }
     }
 
-    /** Returns whether this replica can serve stale queries. One that is still replaying its log or joining cannot. */
+    /** Called whenever this member learns of a leader. */
+    public void onLeaderKnown() {
+        if (machine instanceof EntityShardHooks) {
+            staleReads.onLeaderKnown();
+        }
+    }
+
+    /** Returns whether a stale query should run on this replica rather than on the leader. */
     public boolean servesStaleQueries() {
+        return hasUsableState()
+                && !staleReads.prefersLeader(Objects.requireNonNull(node.get()).view());
+    }
+
+    /** Returns false for a replica that is still replaying its log or joining. */
+    private boolean hasUsableState() {
         RaftNode started = node.get();
         return started != null
                 && node.hasReplayed()
@@ -186,8 +215,8 @@ public final class QueryRunner<C, R extends @Nullable Object> {
 
     /** Runs a query on this replica's applied state, whether or not the replica is the leader. */
     public void runStale(byte[] query, long deadlineNanos, Reply<R> reply) {
-        Objects.requireNonNull(node.get()).staleRead(deadlineNanos, ReplyCallbackFactory.onDone(reply, index -> {
-            if (servesStaleQueries()) {
+        staleReads.read(deadlineNanos, ReplyCallbackFactory.onDone(reply, index -> {
+            if (hasUsableState()) {
                 answer(query, Math.max(0, deadlineNanos - route.nanoTime()), deadlineNanos, reply);
             } else {
                 reply.failed(ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, "the local replica is not usable"));
@@ -285,6 +314,10 @@ public final class QueryRunner<C, R extends @Nullable Object> {
             node.fail(new StorageException(text, cause));
         } else if (cause instanceof DecidingStateMachine.DeferredQueryException) {
             reply.failed(ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, String.valueOf(cause.getMessage())));
+        } else if (machine instanceof EntityShardHooks
+                && cause instanceof RaftException refusal
+                && refusal.kind() == RaftException.Kind.OVERLOADED) {
+            reply.failed(ReplyCallbackFactory.failure(Failure.Kind.OVERLOADED, String.valueOf(refusal.getMessage())));
         } else if (isOver) {
             // The state machine probably failed the query because the deadline has passed or the member has stopped. So
             // report a timeout or shutdown, not a refusal.

@@ -32,6 +32,9 @@ public record QueryTask<R extends @Nullable Object>(
         Consistency consistency,
         @Nullable FollowerTerm sender)
         implements StateMachineRequest<R> {
+    /** Begins the text of a stale query's failure on the local replica. */
+    public static final String FAILED_LOCALLY = "the local replica cannot serve the query: ";
+
     public QueryTask(
             byte[] query,
             Codec<R> results,
@@ -86,7 +89,7 @@ public record QueryTask<R extends @Nullable Object>(
         boolean fallsBack = switch (consistency) {
             case LINEARIZABLE -> false;
             case LEASE -> failure.kind() == Failure.Kind.REFUSED_CONFIG;
-            case STALE -> failure.kind() == Failure.Kind.NO_LEADER;
+            case STALE -> failure.text().startsWith(FAILED_LOCALLY);
         };
         return fallsBack ? new QueryTask<>(query, results, runner, mayWait) : null;
     }

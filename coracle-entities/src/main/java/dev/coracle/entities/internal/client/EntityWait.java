@@ -28,12 +28,14 @@ public record EntityWait<S>(
                 .filter(condition);
     }
 
-    public RaftException timedOut(@Nullable RaftException lastFailure) {
+    /** Returns the failure after the timeout. {@code isMissing} is true if the last read found no entity. */
+    public RaftException timedOut(boolean isMissing, @Nullable RaftException lastFailure) {
         return new RaftException(
                 RaftException.Kind.TIMED_OUT,
                 RaftException.Certainty.RETRY,
                 null,
-                "the entity " + EntityStringValidator.quoted(read.key()) + " did not satisfy the condition within "
+                "the entity " + EntityStringValidator.quoted(read.key())
+                        + (isMissing ? " does not exist after a wait of " : " did not satisfy the condition within ")
                         + timeout
                         + (lastFailure == null
                                 ? ""

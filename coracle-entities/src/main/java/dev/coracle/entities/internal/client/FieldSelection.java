@@ -44,6 +44,13 @@ record FieldSelection<S>(
                 .toList();
         CompletableFuture<Page<String, S>> page = MergedShardResultPage.merge(shards.stream(), limit)
                 .thenApply(merged -> merged.toPage(row -> RowKeys.textAt(row, 1)));
+        // The merge waits for all shards. A failure must stop the scans of the others immediately.
+        shards.forEach(shard -> {
+            var unused = shard.exceptionally(failure -> {
+                page.completeExceptionally(failure);
+                return null;
+            });
+        });
         var unused = page.whenComplete((result, failure) -> shards.forEach(shard -> shard.cancel(false)));
         return page;
     }

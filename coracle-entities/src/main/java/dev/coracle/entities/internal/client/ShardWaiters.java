@@ -3,12 +3,15 @@ package dev.coracle.entities.internal.client;
 import dev.coracle.RaftClient;
 import dev.coracle.RaftException;
 import dev.coracle.effects.DecidingStateMachine.Mode;
+import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.ChangePoll;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.internal.command.ClientEnvironment;
+import dev.coracle.internal.command.EntityReadCounters;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -50,6 +53,9 @@ final class ShardWaiters {
         }
     }
 
+    /** The hash of a key's state, or 0 if it is missing, and the number of the last waiter that has tested the state. */
+    private record Tested(long stateHash, long lastWaiter) {}
+
     private final RaftClient<ShardRequest, ShardResponse> shard;
     private final ClientEnvironment environment;
     private final NavigableSet<Waiter<?>> byDeadline = new TreeSet<>(ShardWaiters::compare);
@@ -62,6 +68,7 @@ final class ShardWaiters {
     private final Set<String> failed = new LinkedHashSet<>();
 
     private final Set<String> reading = new HashSet<>();
+    private final Map<String, Tested> tested = new HashMap<>();
     private ChangePoll nextPoll = ChangePoll.FIRST;
     private @Nullable RaftException lastFailure;
     private long lastNumber;
@@ -102,6 +109,7 @@ final class ShardWaiters {
             }
             waiter = new Waiter<>(spec, environment.nanoTime() + spec.timeout().toNanos(), ++lastNumber, result);
             byDeadline.add(waiter);
+            EntityReadCounters.PENDING_WAITS.increment();
             byKey.computeIfAbsent(waiter.key(), key -> new TreeSet<>(ShardWaiters::compare))
                     .add(waiter);
             markUnread(waiter.key());
@@ -118,12 +126,15 @@ final class ShardWaiters {
     }
 
     private synchronized void remove(Waiter<?> waiter) {
-        byDeadline.remove(waiter);
+        if (byDeadline.remove(waiter)) {
+            EntityReadCounters.PENDING_WAITS.decrement();
+        }
         Set<Waiter<?>> ofKey = byKey.get(waiter.key());
         if (ofKey != null && ofKey.remove(waiter) && ofKey.isEmpty()) {
             byKey.remove(waiter.key());
             unread.remove(waiter.key());
             failed.remove(waiter.key());
+            tested.remove(waiter.key());
         }
     }
 
@@ -138,6 +149,7 @@ final class ShardWaiters {
         synchronized (this) {
             while (!byDeadline.isEmpty() && (isClosed || nowNanos - byDeadline.first().deadlineNanos >= 0)) {
                 Waiter<?> waiter = byDeadline.first();
+                Tested last = tested.get(waiter.key());
                 fail(
                         waiter,
                         isClosed
@@ -147,7 +159,7 @@ final class ShardWaiters {
                                         null,
                                         "the host or client was closed during the wait",
                                         null)
-                                : waiter.spec.timedOut(lastFailure));
+                                : waiter.spec.timedOut(last != null && last.stateHash == 0, lastFailure));
             }
             isBackingOff = false;
             isTicking = !byDeadline.isEmpty();
@@ -240,7 +252,7 @@ final class ShardWaiters {
                 })
                 .whenCompleteAsync((response, failure) -> {
                     if (failure == null) {
-                        waiters.forEach(waiter -> test(waiter, response));
+                        untested(key, waiters, response.value()).forEach(waiter -> test(waiter, response));
                     } else {
                         onFailure(failure, waiters);
                     }
@@ -252,6 +264,19 @@ final class ShardWaiters {
                     }
                     sendRequests();
                 });
+    }
+
+    /** Returns the waiters that have not tested this state yet, and records that they now do. */
+    private List<Waiter<?>> untested(String key, List<Waiter<?>> waiters, byte[] state) {
+        Tested now = new Tested(
+                state.length == 0 ? 0 : ValueSchema.hash(state),
+                waiters.stream().mapToLong(Waiter::number).max().orElseThrow());
+        Tested before;
+        synchronized (this) {
+            before = byKey.containsKey(key) ? tested.put(key, now) : null;
+        }
+        long skipped = before != null && before.stateHash == now.stateHash ? before.lastWaiter : 0;
+        return waiters.stream().filter(waiter -> waiter.number > skipped).toList();
     }
 
     private <S> void test(Waiter<S> waiter, ShardResponse response) {

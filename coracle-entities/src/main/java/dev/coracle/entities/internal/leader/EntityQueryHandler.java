@@ -16,7 +16,7 @@ import dev.coracle.entities.internal.schema.ShardSchemas;
  * only proposed.
  */
 public record EntityQueryHandler(
-        ShardSchemas schemas, EntityHandlerRunner<?> handlers, RowSource applied, FieldIndexMaintainer indexes) {
+        ShardSchemas schemas, EntityHandlerRunner<?> handlers, RowSource applied, FieldSearchDispatcher searches) {
     public ShardResponse answer(ShardRequest request) {
         if (request instanceof ShardRequest.Ask ask) {
             ShardResponse outcome = handlers.run(ask, applied);
@@ -41,9 +41,7 @@ public record EntityQueryHandler(
                     (row, value) ->
                             states.encode(RowValueFormats.STATE.decode(value).value()))));
         }
-        return request instanceof FieldSearch search
-                ? new FieldSearchStep(schemas, applied, search).run(indexes)
-                : misdirected(request);
+        return request instanceof FieldSearch search ? searches.run(search) : misdirected(request);
     }
 
     static ShardResponse misdirected(ShardRequest request) {

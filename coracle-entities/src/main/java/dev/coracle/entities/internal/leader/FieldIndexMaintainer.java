@@ -195,10 +195,25 @@ public final class FieldIndexMaintainer {
         for (String field : schemas.type.indexedFields()) {
             String problem = problemOf(field);
             if (problem != null) {
-                warnings.add("searches by \"" + field + "\" scan the shard, because the index " + problem);
+                warnings.add(scanNotice(field, problem));
             }
         }
         return warnings;
+    }
+
+    /** Says why a caller's searches by a field scan the shard, and how to avoid that. */
+    public String explainScan(String field) {
+        return scanNotice(
+                field,
+                schemas.type.indexedFields().contains(field)
+                        ? Objects.requireNonNullElse(
+                                problemOf(field),
+                                "has values that the caller's version may read differently. Deploy the same version everywhere")
+                        : "is not declared. Add it with EntityType.index");
+    }
+
+    private static String scanNotice(String field, String problem) {
+        return "searches by \"" + field + "\" scan the shard, because the index " + problem;
     }
 
     private @Nullable String problemOf(String path) {
@@ -215,7 +230,7 @@ public final class FieldIndexMaintainer {
                     .sum();
             return lacksLevel
                     ? "needs level 10. Upgrade all hosts, and run `coracle cluster require --level 10`"
-                    : "is being built (" + visited + " entities so far)";
+                    : "is being built (" + visited + " entities so far). Wait until it is complete";
         }
         RecordedSchemas recorded = schemas.recorded();
         StateField field = StateField.of(schemas.own.state.schema, path);

@@ -10,7 +10,6 @@ import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.format.ShardRowPage;
 import dev.coracle.entities.internal.leader.FieldIndexMaintainer.CompleteIndex;
 import dev.coracle.entities.internal.rows.RowSource;
-import dev.coracle.entities.internal.schema.RecordedSchemas;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs one step of a search on a replica's applied rows. The step is bounded, because commands wait for it. */
 final class FieldSearchStep {
-    private static final int MAX_ROWS = 512;
+    static final int MAX_ROWS = 512;
 
     private final ShardSchemas schemas;
     private final RowSource rows;
@@ -30,12 +29,17 @@ final class FieldSearchStep {
     private final StoredFieldReader field;
     private final ResponseEncoder encoder;
     private final List<ShardRowPage.Item> candidates = new ArrayList<>();
-    private int visited;
+    private final Optional<CompleteIndex> complete;
+
+    /** The IDs of the schemas that stored states may have, other than the comparable ones. */
+    private final List<Long> others;
+
+    private int rowsLeft;
     private int matches;
     private long bytes;
     private @Nullable String next;
 
-    FieldSearchStep(ShardSchemas schemas, RowSource rows, FieldSearch search) {
+    FieldSearchStep(ShardSchemas schemas, RowSource rows, FieldSearch search, FieldIndexMaintainer indexes) {
         this.schemas = schemas;
         this.rows = rows;
         this.search = search;
@@ -46,27 +50,37 @@ final class FieldSearchStep {
         field = new StoredFieldReader(schemas, search.field());
         encoder = ResponseEncoder.ofStates(
                 schemas, new ShardRequest.ListStates(search.after(), search.limit(), 0, search.schema()));
-    }
-
-    ShardResponse run(FieldIndexMaintainer indexes) {
-        RecordedSchemas recorded = schemas.recorded();
-        Optional<CompleteIndex> complete = indexes.completeIndexOn(search.field());
-        List<Long> others = complete.map(index -> index.schemaIds().stream())
-                .orElseGet(() -> recorded.history.entries().stream()
+        complete = indexes.completeIndexOn(search.field());
+        others = complete.map(index -> index.schemaIds().stream())
+                .orElseGet(() -> schemas.recorded().history.entries().stream()
                         .filter(entry -> entry.isLive()
                                 && !entry.isUntagged()
                                 && entry.role().equals(SchemaHistory.STATE))
                         .map(SchemaHistory.Entry::schemaId))
                 .filter(id -> !comparable.contains(id))
                 .toList();
+    }
+
+    boolean usesIndex() {
+        return complete.isPresent() && others.isEmpty();
+    }
+
+    /** Returns the key after which the search continues, or null if it has reached the end of the shard. */
+    @Nullable
+    String next() {
+        return next;
+    }
+
+    ShardResponse run(int maxRows) {
+        rowsLeft = maxRows;
         List<byte[]> otherSchemas = others.stream()
-                .map(recorded.schemas::get)
+                .map(schemas.recorded().schemas::get)
                 .filter(Objects::nonNull)
                 .map(schema -> schema.bytes)
                 .toList();
         return encoder.wrap(() -> {
             complete.map(CompleteIndex::index)
-                    .filter(index -> others.isEmpty())
+                    .filter(index -> usesIndex())
                     .ifPresentOrElse(this::scanIndex, () -> scan(RowKeys.all(RowKeys.STATE), this::visit));
             return FieldSearch.Candidates.CODEC.encode(new FieldSearch.Candidates(candidates, next, otherSchemas));
         });
@@ -87,7 +101,7 @@ final class FieldSearchStep {
     private void scan(byte[] prefix, BiConsumer<byte[], byte[]> visitor) {
         rows.scan(RowKeys.after(RowKeys.with(prefix, search.after())), RowKeys.end(prefix), false, (key, row) -> {
             visitor.accept(key, row);
-            if (++visited == MAX_ROWS || matches == search.limit() || bytes >= ShardRowPage.FULL_BYTES) {
+            if (--rowsLeft == 0 || matches == search.limit() || bytes >= ShardRowPage.FULL_BYTES) {
                 next = RowKeys.textAt(key, prefix.length);
             }
             return next == null;

@@ -144,16 +144,18 @@ public final class InProcessTestShards {
                 DecidingStateMachine.Mode mode,
                 @Nullable Duration timeout,
                 Function<ShardResponse, T> reader) {
+            CompletableFuture<T> result = new TestFuture<>();
             try {
-                return CompletableFuture.completedFuture(reader.apply(answer(request, mode)));
+                result.complete(reader.apply(answer(request, mode)));
             } catch (RaftException e) {
-                return CompletableFuture.failedFuture(e);
+                result.completeExceptionally(e);
             }
+            return result;
         }
 
         @Override
         public <S> CompletableFuture<S> await(EntityWait<S> wait) {
-            TestWaiter<S> waiter = new TestWaiter<>(machine, wait, now.plus(wait.timeout()), new CompletableFuture<>());
+            TestWaiter<S> waiter = new TestWaiter<>(machine, wait, now.plus(wait.timeout()), new TestFuture<>());
             waiters.add(waiter);
             waiter.check(now);
             return waiter.result();

@@ -1,6 +1,7 @@
 package dev.coracle.entities.internal.local;
 
 import dev.coracle.entities.internal.client.EntityWait;
+import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
@@ -13,12 +14,13 @@ record TestWaiter<S>(InMemoryShard shard, EntityWait<S> spec, Instant deadline, 
             return;
         }
         try {
-            spec.test(shard.query(spec.read())).ifPresent(result::complete);
+            ShardResponse response = shard.query(spec.read());
+            spec.test(response).ifPresent(result::complete);
+            if (!now.isBefore(deadline)) {
+                result.completeExceptionally(spec.timedOut(response.value().length == 0, null));
+            }
         } catch (Throwable e) {
             result.completeExceptionally(e);
-        }
-        if (!now.isBefore(deadline)) {
-            result.completeExceptionally(spec.timedOut(null));
         }
     }
 }

@@ -69,6 +69,12 @@ public final class StateField {
                 position = 0;
             } while (type.kind.equals(SchemaTypeNode.OPTIONAL));
         }
+        if (type.kind.equals(SchemaTypeNode.RECORD) && !type.fields.isEmpty()) {
+            throw invalid(
+                    path,
+                    "is the record " + type + "; name one of its fields, such as \"" + path + "."
+                            + type.fields.get(0).name() + "\"");
+        }
         if (!type.kind.equals(SchemaTypeNode.ENUM)
                 && !(type.isScalar() && (NUMBERS.contains(type.name) || OTHER_TYPES.contains(type.name)))) {
             throw invalid(

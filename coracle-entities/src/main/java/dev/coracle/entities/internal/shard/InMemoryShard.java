@@ -5,6 +5,7 @@ import dev.coracle.StateMachine;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.leader.CrossShardPoisonJobTracker;
+import dev.coracle.entities.internal.leader.ScanBudget;
 import dev.coracle.entities.internal.rows.InMemoryRowStore;
 import dev.coracle.entities.internal.rows.RowStore;
 import dev.coracle.entities.internal.schema.EntitySchema;
@@ -25,12 +26,13 @@ public final class InMemoryShard implements ShardStateMachine {
     }
 
     public InMemoryShard(EntityType<?> type, String group, CrossShardPoisonJobTracker hostSuspects) {
-        state = new ShardState(EntitySchema.of(type), group, rows, hostSuspects);
+        state = new ShardState(EntitySchema.of(type), group, rows, hostSuspects, new ScanBudget(2));
     }
 
     /** Creates a shard whose row store is wrapped, so that a test can observe each access or make it fail. */
     public InMemoryShard(EntityType<?> type, String group, UnaryOperator<RowStore> wrapper) {
-        state = new ShardState(EntitySchema.of(type), group, wrapper.apply(rows), new CrossShardPoisonJobTracker());
+        state = new ShardState(
+                EntitySchema.of(type), group, wrapper.apply(rows), new CrossShardPoisonJobTracker(), new ScanBudget(2));
     }
 
     @Override

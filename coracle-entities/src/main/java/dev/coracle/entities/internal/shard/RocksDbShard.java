@@ -4,6 +4,7 @@ import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.leader.CrossShardPoisonJobTracker;
+import dev.coracle.entities.internal.leader.ScanBudget;
 import dev.coracle.entities.internal.rows.RowStore;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.node.StorageException;
@@ -23,7 +24,7 @@ final class RocksDbShard extends RocksDbStateMachine<ShardRequest, ShardResponse
     private final RocksRangeScanner scanner = new RocksRangeScanner();
 
     RocksDbShard(EntitySchema<?> schema, String group, CrossShardPoisonJobTracker hostSuspects) {
-        state = new ShardState(schema, group, new DiskRows(), hostSuspects);
+        state = new ShardState(schema, group, new DiskRows(), hostSuspects, ScanBudget.PROCESS);
     }
 
     @Override

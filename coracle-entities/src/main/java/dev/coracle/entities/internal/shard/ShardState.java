@@ -7,15 +7,20 @@ import dev.coracle.effects.Effects;
 import dev.coracle.effects.Recipient;
 import dev.coracle.effects.Topic;
 import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.FieldSearch;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.ShardCountersAndCursors;
 import dev.coracle.entities.internal.format.ShardMetadata;
 import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.leader.CrossShardPoisonJobTracker;
 import dev.coracle.entities.internal.leader.EntityQueryHandler;
 import dev.coracle.entities.internal.leader.FieldIndexMaintainer;
+import dev.coracle.entities.internal.leader.FieldSearchDispatcher;
+import dev.coracle.entities.internal.leader.ScanBudget;
+import dev.coracle.entities.internal.leader.ScanQueue;
 import dev.coracle.entities.internal.leader.ShardBatchBuilder;
 import dev.coracle.entities.internal.leader.ShardTaskRunner;
 import dev.coracle.entities.internal.leader.StateChangeFeed;
@@ -26,12 +31,17 @@ import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import dev.coracle.entities.internal.services.UnitTestShardEnvironment;
 import dev.coracle.raft.Check;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The replicated state of one shard replica. Applying a log entry runs no application code, and makes a single write to
@@ -48,26 +58,40 @@ public final class ShardState {
     private final String group;
     private final RowStore rows;
     private final CrossShardPoisonJobTracker hostSuspects;
+    private final ScanBudget scanBudget;
+    private final FieldSearchDispatcher searches;
 
     // These fields are assigned only by setEnvironment, before the replica starts.
     ShardBatchBuilder batcher;
     EntityQueryHandler queries;
     StateChangeFeed changes;
     ShardTaskRunner tasks;
+    private DecidingStateMachine.Environment environment;
+
+    /** Null in a unit test, where scans run immediately. */
+    private @Nullable ScanQueue scans;
 
     /** A cached copy of the shard's metadata row. */
     private volatile ShardMetadata metadata = ShardMetadata.NONE;
 
-    ShardState(EntitySchema<?> schema, String group, RowStore rows, CrossShardPoisonJobTracker hostSuspects) {
+    ShardState(
+            EntitySchema<?> schema,
+            String group,
+            RowStore rows,
+            CrossShardPoisonJobTracker hostSuspects,
+            ScanBudget scanBudget) {
         this.group = group;
         this.rows = rows;
         this.hostSuspects = hostSuspects;
         schemas = new ShardSchemas(schema);
         indexes = new FieldIndexMaintainer(schemas, rows);
+        this.scanBudget = scanBudget;
+        searches = new FieldSearchDispatcher(schemas, rows, indexes);
         setEnvironment(UnitTestShardEnvironment.empty());
     }
 
     void setEnvironment(DecidingStateMachine.Environment environment) {
+        this.environment = environment;
         ServiceAndTaskHandlerRegistry services = environment
                 .attachment(ServiceAndTaskHandlerRegistry.class)
                 .orElseGet(ServiceAndTaskHandlerRegistry::new);
@@ -75,8 +99,18 @@ public final class ShardState {
                 new EntityHandlerRunner<>(schemas.type, schemas, group, services, environment::uniqueId);
         tasks = new ShardTaskRunner(schemas, group, rows, environment, services);
         batcher = new ShardBatchBuilder(schemas, group, handlers, services, tasks, rows, indexes, hostSuspects);
-        queries = new EntityQueryHandler(schemas, handlers, rows, indexes);
+        queries = new EntityQueryHandler(schemas, handlers, rows, searches);
         changes = new StateChangeFeed(environment);
+    }
+
+    void setApplier(Executor applier, Function<FieldSearch, ShardResponse> runner) {
+        scans = new ScanQueue(environment, applier, scanBudget, runner, search -> indexes.explainScan(search.field()));
+    }
+
+    CompletableFuture<ShardResponse> search(FieldSearch search, Duration timeLeft) {
+        return scans == null
+                ? CompletableFuture.completedFuture(searches.run(search))
+                : searches.dispatch(search, timeLeft, scans);
     }
 
     public ShardMetadata head() {
@@ -97,6 +131,9 @@ public final class ShardState {
 
     void close() {
         hostSuspects.note(group, ShardCountersAndCursors.NONE);
+        if (scans != null) {
+            scans.clear();
+        }
     }
 
     void apply(ShardRequest input, Effects<ShardRequest> effects) {
@@ -147,6 +184,7 @@ public final class ShardState {
             }
         }
         hostSuspects.note(group, batch.progress());
+        scanBudget.batches.increment();
         tasks.onApplied(batch);
         indexes.onApplied(batch);
         changes.onApplied(batch);

@@ -10,6 +10,7 @@ import dev.coracle.effects.Topic;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.Refusal;
 import dev.coracle.entities.internal.format.ChangePoll;
+import dev.coracle.entities.internal.format.FieldSearch;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.RequestFailureReason;
 import dev.coracle.entities.internal.format.ShardCountersAndCursors;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 
 /** The state machine of an entity shard, independent of where its rows are stored. */
@@ -64,9 +66,22 @@ public interface ShardStateMachine
 
     @Override
     default CompletionStage<ShardResponse> queryAsync(ShardRequest request, Duration timeLeft) {
+        if (request instanceof FieldSearch search && !state().head().fence().isImporting()) {
+            return state().search(search, timeLeft);
+        }
         return request instanceof ChangePoll poll
                 ? state().changes.poll(poll, timeLeft)
                 : CompletableFuture.completedFuture(query(request));
+    }
+
+    @Override
+    default void setApplier(Executor applier) {
+        state().setApplier(applier, search -> {
+            if (!servesQueries()) {
+                throw new DecidingStateMachine.DeferredQueryException("the shard's schemas changed during the search");
+            }
+            return query(search);
+        });
     }
 
     @Override

@@ -106,8 +106,8 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
                         ReplyCallbackFactory.<R>of(
                                 result -> decoder.decode(
                                         attempt, LeaderTaskCodec.result(task, result, lifecycle.name()), RawNode.NONE),
-                                failure -> attempt.failed(
-                                        ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, failure.text()))));
+                                failure -> attempt.failed(ReplyCallbackFactory.failure(
+                                        Failure.Kind.NO_LEADER, QueryTask.FAILED_LOCALLY + failure.text()))));
     }
 
     /**

@@ -1,0 +1,186 @@
+package dev.coracle.entities.internal.leader;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.RaftException;
+import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.entities.internal.format.FieldSearch;
+import dev.coracle.entities.internal.format.ShardResponse;
+import dev.coracle.internal.command.EntityReadCounters;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.UUID;
+import java.util.concurrent.Executor;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Scans on a virtual clock, which each step advances by two milliseconds. */
+class ScanQueueTest implements DecidingStateMachine.Environment {
+    private static final long MILLI = 1_000_000;
+    private static final long SECOND = 1000 * MILLI;
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+    private record Event(long nanos, long number, Runnable task) {}
+
+    private final Queue<Event> events =
+            new PriorityQueue<>(Comparator.comparingLong(Event::nanos).thenComparingLong(Event::number));
+    private final List<Throwable> failures = new ArrayList<>();
+    private ScanBudget budget = new ScanBudget(2);
+    private boolean hasCommands = true;
+    private long nowNanos;
+    private long workNanos;
+    private long lastNumber;
+    private int started;
+    private int finished;
+
+    private ScanQueue newQueue() {
+        return new ScanQueue(
+                this,
+                task -> schedule(task, 0),
+                budget,
+                search -> {
+                    nowNanos += 2 * MILLI;
+                    workNanos += 2 * MILLI;
+                    budget.batches.add(hasCommands ? 1 : 0);
+                    return ShardResponse.EMPTY;
+                },
+                search -> "the advice for " + search.field());
+    }
+
+    private void scan(ScanQueue queue, int steps, long delayNanos) {
+        started++;
+        schedule(() -> step(queue, 0, steps), delayNanos);
+    }
+
+    private void step(ScanQueue queue, int position, int steps) {
+        var unused = queue.add(searchAt(position), TIMEOUT).whenComplete((response, failure) -> {
+            if (failure != null) {
+                failures.add(failure);
+            } else if (position + 1 == steps) {
+                finished++;
+            } else {
+                schedule(() -> step(queue, position + 1, steps), MILLI);
+            }
+        });
+    }
+
+    private static FieldSearch searchAt(int position) {
+        return new FieldSearch("note", 1, "%05d".formatted(position), 10, List.of(), 1);
+    }
+
+    /** Runs all events, and checks that no step has timed out. */
+    private void drain() {
+        for (Event event = events.poll(); event != null; event = events.poll()) {
+            nowNanos = Math.max(nowNanos, event.nanos);
+            event.task.run();
+        }
+        assertThat(finished + failures.size()).isEqualTo(started);
+        assertThat(budget.scanning).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 16, true, 0.25", "16, 2, true, 0.25", "16, 4, true, 0.5", "1, 2, false, 1", "16, 1, false, 0.5"})
+    void scansGetTheirShareOfTheTime(int replicas, int processors, boolean commandsRun, double share) {
+        budget = new ScanBudget(processors);
+        hasCommands = commandsRun;
+        for (int replica = 0; replica < replicas; replica++) {
+            ScanQueue queue = newQueue();
+            IntStream.range(0, 4).forEach(i -> scan(queue, 100, 0));
+        }
+        drain();
+
+        assertThat(failures).isEmpty();
+        assertThat((double) workNanos / nowNanos).isBetween(0.9 * share, 1.02 * share);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 100, 3", "4, 100, 1", "1, 8, 1000", "200, 8, 3"})
+    void manyShortOrAFewLongScansSucceed(int replicas, int scans, int steps) {
+        for (int replica = 0; replica < replicas; replica++) {
+            ScanQueue queue = newQueue();
+            IntStream.range(0, scans).forEach(i -> scan(queue, steps, 0));
+        }
+        drain();
+        assertThat(failures).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"9, 3", "9, 40", "20, 15", "20, 17", "20, 60", "500, 30"})
+    void anOverloadedShardFinishesSomeScansAndLeavesLittleBacklog(int perSecond, int seconds) {
+        ScanQueue queue = newQueue();
+        IntStream.range(0, perSecond * seconds).forEach(i -> scan(queue, 200, i * SECOND / perSecond));
+        drain();
+
+        assertThat(finished).as("of 0.625 possible per second").isGreaterThan(seconds / 3);
+        assertThat(nowNanos).isLessThan((seconds + 8) * SECOND);
+        assertThat(failures.stream().map(RaftException::of)).isNotEmpty().allSatisfy(failure -> {
+            assertThat(failure.kind()).isEqualTo(RaftException.Kind.OVERLOADED);
+            assertThat(failure).hasMessageEndingWith("the advice for note");
+        });
+
+        started -= failures.size();
+        failures.clear();
+        IntStream.range(0, 100).forEach(i -> scan(queue, 1, SECOND));
+        drain();
+        assertThat(failures).as("after the overload").isEmpty();
+    }
+
+    @Test
+    void aStepIsSkippedAfterItsTimeout() {
+        ScanQueue queue = newQueue();
+        assertThat(queue.add(searchAt(0), TIMEOUT)).isCompleted();
+        var unused = queue.add(searchAt(0), Duration.ofMillis(1));
+        drain();
+        assertThat(workNanos).isEqualTo(2 * MILLI);
+    }
+
+    @Test
+    void closingFailsTheQueuedSteps() {
+        long before = EntityReadCounters.QUEUED_SCANS.sum();
+        ScanQueue queue = newQueue();
+        assertThat(queue.add(searchAt(0), TIMEOUT)).isCompleted();
+        var queued = queue.add(searchAt(0), TIMEOUT);
+        assertThat(EntityReadCounters.QUEUED_SCANS.sum()).isEqualTo(before + 1);
+
+        queue.clear();
+
+        assertThat(queued).isCompletedExceptionally();
+        assertThat(EntityReadCounters.QUEUED_SCANS.sum()).isEqualTo(before);
+        assertThat(budget.scanning).isEmpty();
+    }
+
+    @Override
+    public long nanoTime() {
+        return nowNanos;
+    }
+
+    @Override
+    public void schedule(Runnable task, long delayNanos) {
+        events.add(new Event(nowNanos + delayNanos, ++lastNumber, task));
+    }
+
+    @Override
+    public <T> Optional<T> attachment(Class<T> type) {
+        return Optional.empty();
+    }
+
+    @Override
+    public UUID uniqueId() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public Executor blockingExecutor() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void wake() {}
+}
