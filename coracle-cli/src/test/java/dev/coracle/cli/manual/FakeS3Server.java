@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -17,11 +18,17 @@ import java.util.stream.Collectors;
 final class FakeS3Server implements AutoCloseable {
     final Map<String, byte[]> objects = new ConcurrentSkipListMap<>();
     final Map<String, List<byte[]>> uploads = new ConcurrentSkipListMap<>();
+    final List<Integer> partSizes = new CopyOnWriteArrayList<>();
+    volatile boolean deniesAborts;
     private final HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
 
     FakeS3Server() throws IOException {
         server.createContext("/", exchange -> {
             try (exchange) {
+                if (deniesAborts && exchange.getRequestMethod().equals("DELETE")) {
+                    exchange.sendResponseHeaders(403, -1);
+                    return;
+                }
                 byte[] response = handle(exchange).getBytes(StandardCharsets.UTF_8);
                 exchange.sendResponseHeaders(200, response.length == 0 ? -1 : response.length);
                 exchange.getResponseBody().write(response);
@@ -50,6 +57,7 @@ final class FakeS3Server implements AutoCloseable {
             }
             case "PUT upload" -> {
                 uploads.get(key).add(body);
+                partSizes.add(body.length);
                 exchange.getResponseHeaders()
                         .add("ETag", "part" + uploads.get(key).size());
             }

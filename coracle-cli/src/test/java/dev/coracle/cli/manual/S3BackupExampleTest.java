@@ -58,9 +58,10 @@ class S3BackupExampleTest {
             byte[] large = new byte[9 << 20];
             new SplittableRandom(1).nextBytes(large);
             target.store("large", out -> {
-                out.write(large, 0, 8 << 20);
-                out.write(large, 8 << 20, 1 << 20);
+                out.write(large[0]);
+                out.write(large, 1, large.length - 1);
             });
+            assertThat(s3.partSizes).containsExactly(8 << 20, 1 << 20);
             assertThat(Arrays.mismatch(s3.objects.remove("large"), large)).isEqualTo(-1);
             assertThatIOException()
                     .isThrownBy(() -> target.store("failed", out -> {
@@ -68,6 +69,14 @@ class S3BackupExampleTest {
                     }));
             assertThat(s3.uploads).isEmpty();
             assertThat(target.list()).isEmpty();
+            s3.deniesAborts = true;
+            assertThatIOException()
+                    .isThrownBy(() -> target.store("failed", out -> {
+                        throw new IOException("no leader");
+                    }))
+                    .withMessage("no leader")
+                    .matches(failure -> failure.getSuppressed().length == 1);
+            s3.deniesAborts = false;
 
             Store store = Store.start(member -> member.raftAddress("127.0.0.1:0")
                     .inMemory()
