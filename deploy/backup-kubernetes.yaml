@@ -76,4 +76,4 @@ spec:
             - name: backups
               persistentVolumeClaim: {claimName: store-backups}
             - name: tls
-              secret: {secretName: store-tls, optional: true}
+              secret: {secretName: store-tls, optional: true, defaultMode: 0440}

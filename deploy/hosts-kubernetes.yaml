@@ -163,7 +163,7 @@ spec:
             - {name: tls, mountPath: /tls, readOnly: true}
       volumes:
         - name: tls
-          secret: {secretName: shop-tls, optional: true}
+          secret: {secretName: shop-tls, optional: true, defaultMode: 0440}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -127,7 +127,7 @@ spec:
             - {name: tls, mountPath: /tls, readOnly: true}
       volumes:
         - name: tls
-          secret: {secretName: coracle-tls, optional: true}
+          secret: {secretName: coracle-tls, optional: true, defaultMode: 0440}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -137,7 +137,7 @@ spec:
             - {name: tls, mountPath: /tls, readOnly: true}
       volumes:
         - name: tls
-          secret: {secretName: store-tls, optional: true}
+          secret: {secretName: store-tls, optional: true, defaultMode: 0440}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -10,13 +10,18 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Certificates that sign themselves, each its own authority. */
 @Timeout(90)
@@ -107,6 +112,20 @@ class TlsFilesTest {
                         .open()) {
             assertThat(joiner.propose("+1").join()).isEqualTo(1);
             assertThat(client.propose("+1").join()).isEqualTo(2);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"rw-------, 0", "r--r-----, 0", "rw-r--r--, 1", "rw-rw-rw-, 1"})
+    @DisabledOnOs(OS.WINDOWS)
+    @Tag("slow")
+    void aSharedFileThatEveryoneCanAccessGivesAdvice(String permissions, int advice) throws Exception {
+        Path file = file("cluster.pem", first.key() + first.certificate());
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(permissions));
+        try (var member = member(file).start()) {
+            assertThat(member.reports().join().get(0).advice())
+                    .hasSize(advice)
+                    .allMatch(text -> text.contains(file.toString()) && text.contains("chmod o-rw"));
         }
     }
 

@@ -142,12 +142,20 @@ final class RaftPropertyValidator {
             ConfigurableRaftGroup group, ConfigurationProperty property, List<Critical> settings) {
         int depth = ConfigurationPropertyName.of(group.prefix()).getNumberOfElements();
         String name = property.getName().getElement(depth, ConfigurationPropertyName.Form.UNIFORM);
-        String text = property.getName() + " (" + property.getOrigin() + "): is not a setting of Coracle";
+        // Spring converts an empty value to null, and then reports even a known property as unbound.
+        boolean isEmptySetting = property.getValue().toString().isBlank()
+                && property.getName().getNumberOfElements() == depth + 1
+                && Arrays.stream(RaftProperties.class.getRecordComponents())
+                        .anyMatch(known -> known.getName().equalsIgnoreCase(name));
+        String text = property.getName() + " (" + property.getOrigin() + "): "
+                + (isEmptySetting ? "is empty" : "is not a setting of Coracle");
         for (Critical critical : settings) {
             if (!critical.isSet() && critical.resembles(name)) {
                 throw new IllegalArgumentException(
-                        text + "; correct or remove it, see " + group.nameOf(critical.setting())
-                                + (critical.setting().equals("ssl") ? " or " + group.nameOf("tlsFile") : ""));
+                        isEmptySetting
+                                ? text + "; give it a value, or remove it"
+                                : text + "; correct or remove it, see " + group.nameOf(critical.setting())
+                                        + (critical.setting().equals("ssl") ? " or " + group.nameOf("tlsFile") : ""));
             }
         }
         // Warn only once per property. Properties under "coracle.store" are validated twice, as part of "coracle" and

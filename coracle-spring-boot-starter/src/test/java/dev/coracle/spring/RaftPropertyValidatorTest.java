@@ -48,6 +48,13 @@ class RaftPropertyValidatorTest {
         assertThatThrownBy(() -> check("coracle." + property)).hasMessageContaining("coracle");
     }
 
+    @Test
+    void anEmptyTlsFileIsNotCalledUnknown() {
+        assertThatThrownBy(() -> check("coracle.tls-file="))
+                .hasMessageStartingWith("coracle.tls-file")
+                .hasMessageEndingWith("is empty; give it a value, or remove it");
+    }
+
     @ParameterizedTest
     @ValueSource(
             strings = {

@@ -164,7 +164,7 @@ public final class CredentialFiles {
     private X509ExtendedTrustManager trust(String secret, boolean reloading) throws IOException {
         KeyAndCertificateFile file = parse(authorities, secret, reloading);
         if (shared) {
-            return new PinnedTrustManager(file.certificates());
+            return new PinnedTrustManager(authorities, file.certificates());
         }
         try {
             KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());

@@ -1,6 +1,7 @@
 package dev.coracle.internal.tls;
 
 import java.net.Socket;
+import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
@@ -12,9 +13,11 @@ import javax.net.ssl.X509ExtendedTrustManager;
  * private key. Host names are not verified, so a certificate that one of these has merely signed is refused.
  */
 final class PinnedTrustManager extends X509ExtendedTrustManager {
+    final Path file;
     private final List<X509Certificate> trusted;
 
-    PinnedTrustManager(List<X509Certificate> trusted) {
+    PinnedTrustManager(Path file, List<X509Certificate> trusted) {
+        this.file = file;
         this.trusted = List.copyOf(trusted);
     }
 

@@ -6,6 +6,7 @@ import io.grpc.ChannelCredentials;
 import io.grpc.ServerCredentials;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.TlsServerCredentials;
+import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -56,8 +57,12 @@ public final class ReloadableCredentials {
 
     /** Returns whether gRPC credentials were loaded from a shared TLS file. */
     public static boolean isShared(@Nullable ServerCredentials credentials) {
+        return sharedFile(credentials) != null;
+    }
+
+    static @Nullable Path sharedFile(@Nullable ServerCredentials credentials) {
         ReloadableCredentials source = GrpcCredentialsInspector.of(credentials).reloadable();
-        return source != null && source.isShared();
+        return source != null && source.trust instanceof PinnedTrustManager pinned ? pinned.file : null;
     }
 
     boolean isShared() {
