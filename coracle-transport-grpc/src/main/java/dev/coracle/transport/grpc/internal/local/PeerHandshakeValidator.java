@@ -14,6 +14,10 @@ import java.util.Map;
 
 /** Accepts or refuses the handshakes of peers, and remembers which nodes were removed. Thread-safe. */
 public final class PeerHandshakeValidator {
+    /** The refusal of a process that waits to bootstrap or join a cluster. Callers recognize its text. */
+    public static final Verdict NOT_A_MEMBER_YET =
+            Verdict.refused(RefusalCode.CLUSTER, "the process here has no data, and is not a member yet");
+
     /** How many removed nodes are remembered. The oldest removal is forgotten first. */
     private static final int MAX_REMOVED = 10_000;
 
@@ -66,7 +70,7 @@ public final class PeerHandshakeValidator {
                 config.listener.misaddressed(handshake);
             }
             if (config.admission.isWaiting()) {
-                return Verdict.refused(RefusalCode.CLUSTER, "the process here has no data, and is not a member yet");
+                return NOT_A_MEMBER_YET;
             }
             Verdict other = mismatch(RefusalCode.CLUSTER, "cluster", config.clusterId, handshake.clusterId());
             return isOtherSort(handshake)

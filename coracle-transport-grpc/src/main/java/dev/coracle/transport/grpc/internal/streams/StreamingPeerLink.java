@@ -317,6 +317,9 @@ public final class StreamingPeerLink extends PeerLink {
             lastRefusal = verdict;
             if (verdict.code() == RefusalCode.REMOVED) {
                 LOG.info("{} at {}: {}", TransportLogging.node(peer), attempt.target, verdict.text());
+            } else if (verdict.equals(PeerHandshakeValidator.NOT_A_MEMBER_YET)) {
+                // This is normal while a cluster bootstraps. The waiting process logs what it needs.
+                LOG.debug("{} at {}: {}", TransportLogging.node(peer), attempt.target, verdict.text());
             } else {
                 LOG.warn("{} at {}: refused, {}", TransportLogging.node(peer), attempt.target, verdict);
             }
