@@ -2,7 +2,7 @@
 
 x-member: &member
   image: coracle:0.1.0-SNAPSHOT
-  # No restart after exit status 0, which means that the member was stopped or removed. A removed member would rejoin.
+  # No restart after exit status 0, which means that the member was stopped, or removed by an operator. It would rejoin.
   restart: on-failure
   # The default of 10 s may abort requests in flight. A host with tasks needs 80 s.
   stop_grace_period: 30s

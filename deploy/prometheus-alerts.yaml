@@ -23,6 +23,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Node {{ $labels.member }} of {{ $labels.job }} does not respond to the leader. Start or replace it."
+      - alert: CoracleMemberRemoved
+        expr: sum by (job, raft_group) (increase(coracle_automatic_removals_total[1h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "An unreachable member of {{ $labels.job }} was removed automatically. Run `coracle cluster status`."
       - alert: CoracleNoSpareVoter
         # Excludes clusters of one or two voters, which never have a spare voter.
         expr: max by (job, raft_group) (coracle_tolerated_failures == 0 and coracle_voters >= 3)

@@ -6,7 +6,7 @@ x-member: &member
   command: >-
     store --founders store-0:60061,store-1:60061,store-2:60061 --raft-address 0.0.0.0:60061
     --listen-client-urls http://0.0.0.0:2379 --web-server 0.0.0.0:8001 --data-directory /data
-  # No restart after exit status 0, which means that the member was stopped or removed. A removed member would rejoin.
+  # No restart after exit status 0, which means that the member was stopped, or removed by an operator. It would rejoin.
   restart: on-failure
   # The default of 10 s may abort requests in flight. A host with tasks needs 80 s.
   stop_grace_period: 30s

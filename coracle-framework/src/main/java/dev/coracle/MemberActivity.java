@@ -21,6 +21,8 @@ import java.util.Map;
  * @param vitals health indicators that give early warning of problems
  * @param servesWithoutLeader applies only to a {@code RaftHost}. True if at least one of the host's groups still serves
  *     requests, although the host has no contact with the leader that manages the hosts
+ * @param automaticRemovals the number of members that this member, as leader, has removed because of
+ *     {@link RaftBuilder#removeLostAfter}
  */
 public record MemberActivity(
         long leaderCommit,
@@ -33,13 +35,42 @@ public record MemberActivity(
         long failedReads,
         String unreadyReason,
         Vitals vitals,
-        boolean servesWithoutLeader) {
+        boolean servesWithoutLeader,
+        long automaticRemovals) {
     /** The activity of an idle, ready member, in which all counters are 0. */
     static final MemberActivity NONE = new MemberActivity(0, 0, 0, 0, 0, 0, Map.of(), 0);
 
     /** Creates an instance with an unmodifiable copy of the map. */
     public MemberActivity {
         failedCommands = Map.copyOf(failedCommands);
+    }
+
+    /** Creates an instance for a member that has removed no other member automatically. */
+    public MemberActivity(
+            long leaderCommit,
+            int pendingProposals,
+            long openRequestBytes,
+            int outstandingWrites,
+            long elections,
+            long leaderChanges,
+            Map<RaftException.Kind, Long> failedCommands,
+            long failedReads,
+            String unreadyReason,
+            Vitals vitals,
+            boolean servesWithoutLeader) {
+        this(
+                leaderCommit,
+                pendingProposals,
+                openRequestBytes,
+                outstandingWrites,
+                elections,
+                leaderChanges,
+                failedCommands,
+                failedReads,
+                unreadyReason,
+                vitals,
+                servesWithoutLeader,
+                0);
     }
 
     /**

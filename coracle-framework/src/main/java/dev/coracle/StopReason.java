@@ -9,8 +9,16 @@ import org.jspecify.annotations.Nullable;
  * @param kind the category of the reason
  * @param text a description of what happened and, after a failure, what to do
  * @param cause the exception that caused the failure, or null
+ * @param needsRestart whether the process should exit with a failure, so that its supervisor restarts it. This is true
+ *     after a failure. With {@link RaftBuilder#removeLostAfter}, it is also true if the member was removed while it was
+ *     cut off or paused for about the whole waiting time, and will rejoin at its next start
  */
-public record StopReason(Kind kind, String text, @Nullable Throwable cause) {
+public record StopReason(Kind kind, String text, @Nullable Throwable cause, boolean needsRestart) {
+    /** Creates a reason that needs a restart only if its kind is {@link Kind#FAILED}. */
+    public StopReason(Kind kind, String text, @Nullable Throwable cause) {
+        this(kind, text, cause, kind == Kind.FAILED);
+    }
+
     /** The category of the reason why a member or host has stopped. */
     public enum Kind {
         /** The application closed the member. */

@@ -112,6 +112,33 @@ class FoundersTest {
     }
 
     @Test
+    void aFounderThatIsStillWaitingCausesNoWarning() throws Exception {
+        Logger logger = (Logger) LoggerFactory.getLogger("dev.coracle");
+        Level level = logger.getLevel();
+        List<ILoggingEvent> events = new CopyOnWriteArrayList<>();
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.list = events;
+        log.start();
+        logger.addAppender(log);
+        logger.setLevel(Level.DEBUG);
+        try {
+            // The member calls the waiting founder, as one that has just bootstrapped does.
+            cluster.start("other").close();
+            cluster.start("other", builder -> builder.join(founders.get(0)).removeLostAfter(Duration.ofMinutes(1), 3));
+            var unused = start("pod0", 0, builder -> {});
+            Predicate<ILoggingEvent> refused =
+                    event -> event.getFormattedMessage().contains("the process here has no data");
+            Await.until("it is refused", () -> events.stream().anyMatch(refused));
+            assertThat(events)
+                    .filteredOn(refused)
+                    .allMatch(event -> event.getLevel().equals(Level.DEBUG));
+        } finally {
+            logger.detachAppender(log);
+            logger.setLevel(level);
+        }
+    }
+
+    @Test
     void silenceAndStrangersMeanWaitingAndTheErrorsSayForWhom() throws Exception {
         cluster.start("other", builder -> builder.raftAddress(founders.get(1)).kind(ClusterKind.STORE));
         var waiting = start("pod0", 0, FoundersTest::hurry);

@@ -127,6 +127,11 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
                 now -> now.activity().outstandingWrites(),
                 Double.NaN,
                 registry);
+        counter(
+                "coracle.automatic.removals",
+                "The unreachable members that this member has removed as leader, because of removeLostAfter.",
+                last -> last.activity().automaticRemovals(),
+                registry);
         groupMeters.accept(registry);
         bindVitals(registry);
         bindVersions(registry);

@@ -111,6 +111,7 @@ class PlacedHostsTest {
         hours.exactly(healthy, Map.of());
         """
         ClusterDown | coracle_version_info | 1 stale
+        MemberRemoved | coracle_automatic_removals_total | 0+0x10 1+0x19
         MemberBehind | coracle_follower_lag_entries | 20000+0x30
         ApplyStalled | coracle_oldest_unapplied_age_seconds | 0+60x30
         FrequentElections | etcd_server_leader_changes_seen_total | 0+3x30

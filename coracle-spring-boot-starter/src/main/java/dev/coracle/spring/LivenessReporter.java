@@ -18,8 +18,8 @@ import org.springframework.core.env.Environment;
  * application.
  *
  * <p>A member that was closed normally does not trigger a restart. A member that was removed from the cluster triggers
- * a restart only if the {@code founders} property (the initial members' addresses) is set, because the restarted member
- * then rejoins the cluster.
+ * a restart only if it {@linkplain StopReason#needsRestart asks for one}, or the {@code founders} property (the initial
+ * members' addresses) is set. The restarted member then rejoins the cluster.
  */
 final class LivenessReporter
         implements SmartInitializingSingleton, ApplicationListener<AvailabilityChangeEvent<LivenessState>> {
@@ -76,7 +76,7 @@ final class LivenessReporter
     }
 
     private void report(StopReason reason) {
-        if (reason.kind() == StopReason.Kind.FAILED || (rejoins && reason.kind() == StopReason.Kind.REMOVED)) {
+        if (reason.needsRestart() || (rejoins && reason.kind() == StopReason.Kind.REMOVED)) {
             AvailabilityChangeEvent.publish(events, reason, LivenessState.BROKEN);
         }
     }

@@ -177,6 +177,9 @@ class ActuatorTest {
         assertThat(events).isEmpty();
         new LivenessReporter(removed, true, events::add).afterSingletonsInstantiated();
         assertThat(events).hasSize(1);
+        var cutOff = CompletableFuture.completedFuture(new StopReason(StopReason.Kind.REMOVED, "cut off", null, true));
+        new LivenessReporter(cutOff, false, events::add).afterSingletonsInstantiated();
+        assertThat(events).hasSize(2);
     }
 
     private static void assertServesThePage(MockMvc web) throws Exception {

@@ -47,6 +47,6 @@ public final class Main {
             web.stop();
         }
         System.out.println("stopped: " + reason.text());
-        System.exit(reason.kind() == StopReason.Kind.FAILED ? 1 : 0);
+        System.exit(reason.needsRestart() ? 1 : 0);
     }
 }

@@ -242,9 +242,19 @@ public record ClusterIdentityFile(
                 founding);
     }
 
+    /** Returns the last known addresses of the other members. */
+    public List<String> otherAddresses() {
+        return peers.values().stream()
+                .filter(peer -> !peer.isEmpty() && !peer.equals(address))
+                .toList();
+    }
+
     /** Reads a directory's cluster file; returns null if there is none. */
     public static @Nullable ClusterIdentityFile read(Disk disk, Path directory) throws StorageException {
-        Path path = directory.resolve(NAME);
+        return readFile(disk, directory.resolve(NAME));
+    }
+
+    static @Nullable ClusterIdentityFile readFile(Disk disk, Path path) throws StorageException {
         try {
             if (!disk.exists(path)) {
                 return null;

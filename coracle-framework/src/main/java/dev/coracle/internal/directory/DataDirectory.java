@@ -48,6 +48,9 @@ public final class DataDirectory implements AutoCloseable {
      */
     private volatile @Nullable ClusterIdentityFile file;
 
+    /** The cluster file that this process has set aside, or null. Guarded by {@code this}. */
+    private @Nullable ClusterIdentityFile former;
+
     /** The marker file that exists while this member is a learner that has asked to be promoted to a voter. */
     private final PersistentFlagFile awaitsVote;
 
@@ -408,7 +411,16 @@ public final class DataDirectory implements AutoCloseable {
 
     /** Returns whether the directory contains the renamed files of a former member. See {@link #setAside}. */
     public boolean holdsFormerMember() throws StorageException {
-        return parts != null && parts.holdsFormerMember();
+        return parts != null && parts.formerClusterFile().isPresent();
+    }
+
+    /** Returns the cluster file of the member that was last {@linkplain #setAside set aside}, or null. */
+    public synchronized @Nullable ClusterIdentityFile formerMember() throws StorageException {
+        if (former != null || parts == null || disk == null) {
+            return former;
+        }
+        Path renamed = parts.formerClusterFile().orElse(null);
+        return renamed == null ? null : ClusterIdentityFile.readFile(disk, renamed);
     }
 
     /** Returns whether the directory holds an unfinished restore. */
@@ -477,6 +489,7 @@ public final class DataDirectory implements AutoCloseable {
     public synchronized void setAside(long id) throws StorageException {
         Objects.requireNonNull(parts, "an in-memory member has no files to set aside")
                 .setAside(id);
+        former = file;
         file = null;
     }
 

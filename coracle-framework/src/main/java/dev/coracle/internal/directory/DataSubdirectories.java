@@ -10,7 +10,9 @@ import dev.coracle.wal.shared.HostDirectoryLayout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -90,9 +92,13 @@ final class DataSubdirectories {
         }
     }
 
-    boolean holdsFormerMember() throws StorageException {
+    /** Returns the renamed cluster file of the former member with the highest ID, if there is any. */
+    Optional<Path> formerClusterFile() throws StorageException {
         try {
-            return disk.list(path).stream().anyMatch(name -> name.startsWith(ClusterIdentityFile.NAME + LEFT));
+            return disk.list(path).stream()
+                    .filter(name -> name.startsWith(ClusterIdentityFile.NAME + LEFT))
+                    .max(Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder()))
+                    .map(path::resolve);
         } catch (IOException e) {
             throw ClusterIdentityFile.ioFailure("list", path, e);
         }

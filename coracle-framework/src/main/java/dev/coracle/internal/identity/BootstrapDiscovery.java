@@ -8,20 +8,17 @@ import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.FrameworkLogging;
-import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.identity.BootstrapProbeResult.Empty;
 import dev.coracle.internal.identity.BootstrapProbeResult.Founder;
 import dev.coracle.internal.identity.BootstrapProbeResult.InCluster;
-import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.world.BlockingWaitUtils;
 import dev.coracle.node.MemorySnapshotStore;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -60,6 +57,7 @@ import org.slf4j.LoggerFactory;
  * <p>If all founders lose their directories, only members that joined later still know of the cluster. Such a member
  * prevents a second cluster in two cases. One is that a founder finds it while polling the next pods of its Kubernetes
  * StatefulSet. The other is that it contacts a founder between the two rounds, which are one request timeout apart.
+ * {@link VacantAddressCaller} keeps up this contact after the founders have been removed.
  */
 public final class BootstrapDiscovery implements AutoCloseable {
     /**
@@ -80,7 +78,6 @@ public final class BootstrapDiscovery implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
-    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
     private static final long MIN_LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long MAX_LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -102,6 +99,10 @@ public final class BootstrapDiscovery implements AutoCloseable {
     private final World.Worker worker;
     private final CompletableFuture<StopReason> stopped;
     private final List<String> laterPods;
+
+    /** The identity of the removed member whose cluster this process rejoins, or null. */
+    private final @Nullable ClusterIdentityFile former;
+
     private final BootstrapProbeResponder port;
     private final Network network;
     private final Caller caller;
@@ -140,6 +141,7 @@ public final class BootstrapDiscovery implements AutoCloseable {
         this.worker = worker;
         this.stopped = stopped;
         laterPods = laterPods(settings.seedAddresses());
+        former = settings.removeLostAfter == null ? null : directory.formerMember();
         loggedNanos = world.clock().nanoTime() - MAX_LOG_INTERVAL_NANOS;
         while (directory.promisedIncarnation() == 0) {
             directory.setPromisedIncarnation(world.random().nextLong());
@@ -253,27 +255,18 @@ public final class BootstrapDiscovery implements AutoCloseable {
         Set<String> addresses = new LinkedHashSet<>(settings.seedAddresses());
         addresses.addAll(laterPods);
         addresses.addAll(port.suspects());
+        addresses.addAll(former == null ? List.of() : former.otherAddresses());
         addresses.remove(settings.ownAddress());
         Map<String, CompletableFuture<BootstrapProbeResult>> calls = new LinkedHashMap<>();
-        addresses.forEach(address -> calls.put(address, presenceAt(address, decisive)));
+        addresses.forEach(address -> calls.put(address, BootstrapProbeResult.ask(caller, address, decisive)));
         await(CompletableFuture.allOf(calls.values().toArray(CompletableFuture[]::new)));
         Map<String, BootstrapProbeResult> answers = new LinkedHashMap<>();
         calls.forEach((address, call) -> answers.put(address, call.join()));
-        ClusterDiscoveryResponses survey =
-                new ClusterDiscoveryResponses(port.presence(), settings.ignoreCluster, answers);
+        ClusterDiscoveryResponses survey = new ClusterDiscoveryResponses(
+                port.presence(), settings.ignoreCluster, former == null ? 0 : former.clusterId(), answers);
         updateSuspects(survey);
         answers.put(settings.ownAddress(), port.presence());
         return survey;
-    }
-
-    private CompletableFuture<BootstrapProbeResult> presenceAt(String address, boolean decisive) {
-        byte[] request = new ByteWriter().bool(decisive).toByteArray();
-        return RpcClientUtils.send(caller, 0, address, CallKind.PRESENCE, request, CALL_TIMEOUT)
-                .thenApply(RpcClientUtils.decoding(address, BootstrapProbeResult::decode))
-                .exceptionally(error -> RpcClientUtils.isUnknownKind(CallKind.PRESENCE, RpcClientUtils.text(error))
-                        ? new BootstrapProbeResult.OlderMember()
-                        : new BootstrapProbeResult.Unknown(
-                                RpcClientUtils.text(error).replace(address + ": ", "")));
     }
 
     private void updateSuspects(ClusterDiscoveryResponses survey) {
@@ -306,6 +299,14 @@ public final class BootstrapDiscovery implements AutoCloseable {
         List<String> members = survey.joinAddresses(laterPods);
         if (!members.isEmpty()) {
             return new Outcome.Join(members);
+        }
+        if (settings.removeLostAfter != null && !survey.clusters().isEmpty()) {
+            waitFor("an operator, since its cluster still runs, but at none of " + settings.name("founders") + ": "
+                    + survey.clusters() + ". To rejoin it, start one of the founders with " + settings.name("join")
+                    + " set to such a member. To bootstrap a separate, empty cluster, set "
+                    + settings.name("ignoreCluster") + " to \""
+                    + survey.clusters().keySet().iterator().next() + "\" on all founders");
+            return null;
         }
         List<String> obstacles = survey.obstacles(port.suspects());
         String decider = settings.seedAddresses().get(0);

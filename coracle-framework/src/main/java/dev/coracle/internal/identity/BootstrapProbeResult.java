@@ -1,14 +1,18 @@
 package dev.coracle.internal.identity;
 
+import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.RpcClientUtils;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * The result of probing an address during bootstrap: the response to {@link CallKind#PRESENCE}, or the reason why there
@@ -17,6 +21,7 @@ import java.util.List;
 sealed interface BootstrapProbeResult {
     int EMPTY = 1;
     int MEMBER = 2;
+    Duration TIMEOUT = Duration.ofSeconds(2);
 
     /** The cluster name and the addresses of the initial members with which a process was configured. */
     record Configuration(String clusterName, List<String> addresses) {
@@ -100,6 +105,20 @@ sealed interface BootstrapProbeResult {
 
     /** The result for an address that gave no usable response. */
     record Unknown(String reason) implements BootstrapProbeResult {}
+
+    /**
+     * Probes an address. The future never fails.
+     *
+     * @param decisive whether the caller may then bootstrap a cluster that includes the receiver
+     */
+    static CompletableFuture<BootstrapProbeResult> ask(Caller caller, String address, boolean decisive) {
+        byte[] request = new ByteWriter().bool(decisive).toByteArray();
+        return RpcClientUtils.send(caller, 0, address, CallKind.PRESENCE, request, TIMEOUT)
+                .thenApply(RpcClientUtils.decoding(address, BootstrapProbeResult::decode))
+                .exceptionally(error -> RpcClientUtils.isUnknownKind(CallKind.PRESENCE, RpcClientUtils.text(error))
+                        ? new OlderMember()
+                        : new Unknown(RpcClientUtils.text(error).replace(address + ": ", "")));
+    }
 
     /** Decodes a response. Trailing bytes are ignored, so that later versions can add fields. */
     static BootstrapProbeResult decode(byte[] reply) throws MalformedException {

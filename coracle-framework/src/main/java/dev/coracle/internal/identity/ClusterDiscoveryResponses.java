@@ -18,25 +18,28 @@ import java.util.stream.Stream;
  *
  * @param self the response that the local process gives
  * @param ignoredCluster the ID of a cluster that the operator has declared unrelated, or 0
+ * @param formerCluster the ID of the cluster that has removed this directory's former member, or 0
  * @param answers the responses by address. Includes every initial member, even the local process
  */
-record ClusterDiscoveryResponses(Empty self, long ignoredCluster, Map<String, BootstrapProbeResult> answers) {
+record ClusterDiscoveryResponses(
+        Empty self, long ignoredCluster, long formerCluster, Map<String, BootstrapProbeResult> answers) {
     private List<String> founders() {
         return self.configuration().addresses();
     }
 
     /**
      * Returns whether a responding member belongs to the cluster that this process is configured for. Besides having
-     * the right cluster name, the member must know this process's address or that of an initial member. This guards
-     * against a host name that temporarily resolves to an unrelated process.
+     * the right cluster name, the member must know this process's address or that of an initial member, or belong to
+     * the former cluster. This guards against a host name that temporarily resolves to an unrelated process.
      */
     boolean isOurs(InCluster member) {
+        boolean knowsAddress = Stream.concat(member.peers().stream(), member.configuration().addresses().stream())
+                .anyMatch(address -> founders().contains(address) || address.equals(self.address()));
         return member.clusterId() != ignoredCluster
                 && member.configuration()
                         .clusterName()
                         .equals(self.configuration().clusterName())
-                && Stream.concat(member.peers().stream(), member.configuration().addresses().stream())
-                        .anyMatch(address -> founders().contains(address) || address.equals(self.address()));
+                && (knowsAddress || member.clusterId() == formerCluster);
     }
 
     /** Returns the responses from members of this cluster, by address. */
@@ -62,15 +65,18 @@ record ClusterDiscoveryResponses(Empty self, long ignoredCluster, Map<String, Bo
 
     /**
      * Returns the addresses through which this process can join the existing cluster. Only configured addresses and
-     * {@code laterPods} (the StatefulSet pods after the initial members) are used. Addresses that were learned from
-     * incoming calls are not trusted.
+     * {@code laterPods} (the StatefulSet pods after the initial members) are used. Other addresses are trusted only
+     * if they belong to the former cluster, because an incoming call alone proves nothing.
      *
      * <p>Members that run an older version are returned only if no newer member has responded. Older members do not
      * report their cluster's ID, so they might belong to a second cluster that was bootstrapped by mistake.
      */
     List<String> joinAddresses(Collection<String> laterPods) {
-        List<String> known = members().keySet().stream()
-                .filter(address -> founders().contains(address) || laterPods.contains(address))
+        List<String> known = members().entrySet().stream()
+                .filter(each -> founders().contains(each.getKey())
+                        || laterPods.contains(each.getKey())
+                        || each.getValue().clusterId() == formerCluster)
+                .map(Map.Entry::getKey)
                 .toList();
         return known.isEmpty()
                 ? founders().stream()

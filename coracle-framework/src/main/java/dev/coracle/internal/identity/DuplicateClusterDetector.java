@@ -121,7 +121,9 @@ public final class DuplicateClusterDetector {
      */
     public void calledBy(Handshake caller) {
         ClusterIdentityFile file = directory.member();
-        if (!mayMeanThisMember(caller, file)) {
+        // A cluster that has removed this address keeps calling it, so the warning could not be resolved here.
+        boolean ignored = settings.removeLostAfter != null && caller.clusterId() == settings.ignoreCluster;
+        if (ignored || !mayMeanThisMember(caller, file)) {
             return;
         }
         String text = MemberIds.nameOf(caller.node()) + " of another cluster, at " + caller.address()

@@ -1,44 +1,72 @@
 package dev.coracle.internal.identity;
 
 import dev.coracle.Caller;
-import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.directory.ClusterIdentityFile;
-import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcClientUtils;
-import java.time.Duration;
+import dev.coracle.internal.identity.BootstrapProbeResult.InCluster;
+import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
 
 /**
- * Asks the initial members at startup whether this member was removed from the cluster while it was down. If so, the
+ * Asks the other members at startup whether this member was removed from the cluster while it was down. If so, the
  * member can rejoin during this start, instead of stopping and needing another restart.
  */
 public final class RemovedMemberStartupCheck {
-    private static final Duration TIMEOUT = Duration.ofSeconds(2);
-
     private RemovedMemberStartupCheck() {}
 
     /**
-     * Asks the members at the given addresses whether this member was removed. The future completes with the first
-     * response from the member's own cluster, or with false if there is no such response.
+     * Asks the members at the given addresses whether this member was removed. The future completes with true if a
+     * member of its own cluster says so. It completes with false once {@code denials} members have denied it, or all
+     * calls have ended.
      *
      * <p>A result of true is reliable, but false may be outdated. In that case the member learns of its removal later
      * and stops.
      */
-    public static CompletableFuture<Boolean> ask(Caller caller, List<String> addresses, ClusterIdentityFile member) {
+    public static CompletableFuture<Boolean> ask(
+            Caller caller, List<String> addresses, ClusterIdentityFile member, int denials) {
         CompletableFuture<Boolean> removed = new CompletableFuture<>();
-        byte[] request = new ByteWriter().bool(false).toByteArray();
-        CompletableFuture<?>[] calls = addresses.stream()
-                .map(address -> RpcClientUtils.send(caller, 0, address, CallKind.PRESENCE, request, TIMEOUT)
-                        .thenApply(RpcClientUtils.decoding(address, BootstrapProbeResult::decode))
-                        .thenAccept(answer -> {
-                            if (answer instanceof BootstrapProbeResult.InCluster other
-                                    && other.clusterId() == member.clusterId()) {
-                                removed.complete(other.removed().contains(member.id()));
-                            }
-                        }))
-                .toArray(CompletableFuture<?>[]::new);
-        var unused = CompletableFuture.allOf(calls).whenComplete((done, failure) -> removed.complete(false));
+        AtomicInteger denied = new AtomicInteger();
+        var unused = askAll(caller, addresses, member, (address, other) -> {
+                    if (other.removed().contains(member.id())) {
+                        removed.complete(true);
+                    } else if (denied.incrementAndGet() >= denials) {
+                        removed.complete(false);
+                    }
+                })
+                .thenRun(() -> removed.complete(false));
         return removed;
+    }
+
+    /**
+     * Returns the addresses of a removed member's peers that still belong to its cluster. Finds none if the setting
+     * {@code join} has nothing in common with that cluster, because the operator then means another one.
+     */
+    public static CompletableFuture<Set<String>> remainingPeers(
+            Caller caller, ClusterIdentityFile former, List<String> join) {
+        Set<String> found = new ConcurrentSkipListSet<>();
+        List<String> peers = former.otherAddresses();
+        return askAll(caller, peers, former, (address, other) -> {
+                    if (!Collections.disjoint(join, peers)
+                            || !Collections.disjoint(join, other.configuration().addresses())) {
+                        found.add(address);
+                    }
+                })
+                .thenApply(done -> found);
+    }
+
+    /** Probes the addresses, and passes on each response from the given member's cluster. */
+    private static CompletableFuture<?> askAll(
+            Caller caller, List<String> addresses, ClusterIdentityFile member, BiConsumer<String, InCluster> action) {
+        return CompletableFuture.allOf(addresses.stream()
+                .map(address -> BootstrapProbeResult.ask(caller, address, false).thenAccept(result -> {
+                    if (result instanceof InCluster other && other.clusterId() == member.clusterId()) {
+                        action.accept(address, other);
+                    }
+                }))
+                .toArray(CompletableFuture<?>[]::new));
     }
 }

@@ -84,6 +84,11 @@ public interface ProcessWideServices {
         return List.of();
     }
 
+    /** Returns how many members this process has removed automatically. */
+    default long automaticRemovals() {
+        return 0;
+    }
+
     List<String> certificateWarnings();
 
     /** Returns the process's mutable, thread-safe list of recommendations, which do not count as warnings. */

@@ -137,7 +137,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
         RetryAndDeadlineScheduler timer = resources.timer;
         MemberTiming timing = resources.timing;
         GroupAddressBook contacts = context.contacts();
-        MemberEventCounters counters = new MemberEventCounters();
+        MemberEventCounters counters = new MemberEventCounters(context::automaticRemovals);
 
         machine = new ResettableStateMachine<>(settings.machine, settings.applied);
         PeerStorageTypeTracker others = new PeerStorageTypeTracker(node, context.versions(), this::reports, timing);

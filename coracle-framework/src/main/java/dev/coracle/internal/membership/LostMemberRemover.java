@@ -11,12 +11,18 @@ import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.ConfState;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayDeque;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,10 +31,15 @@ import org.slf4j.LoggerFactory;
  * and all other members probe it until it returns or is removed. Without suspects, no calls are sent.
  *
  * <p>The wait is counted in polls rather than read from a clock, and restarts whenever this leader cannot tell that the
- * suspect was unreachable throughout. Runs on the root group's worker thread, except for {@link #warnings}.
+ * suspect was unreachable throughout. Runs on the root group's worker thread, except for the getters.
  */
 public final class LostMemberRemover {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    /** How long a removal stays in the status, and how many do. */
+    private static final long RECENT_NANOS = TimeUnit.DAYS.toNanos(1);
+
+    private static final int MAX_RECENT = 10;
 
     private static final class Suspect {
         long waitedNanos;
@@ -44,6 +55,9 @@ public final class LostMemberRemover {
     private final Duration wait;
     private final int minimumMembers;
     private final long pollNanos;
+    private final List<String> advice;
+    private final Deque<String> recent = new ArrayDeque<>();
+    private final AtomicLong removals = new AtomicLong();
 
     private final Map<Long, Suspect> suspects = new TreeMap<>();
     private long term;
@@ -61,19 +75,25 @@ public final class LostMemberRemover {
             World.Worker worker,
             MemberTiming timing,
             Duration wait,
-            int minimumMembers) {
+            int minimumMembers,
+            List<String> advice) {
         this.local = local;
         this.probe = probe;
         this.worker = worker;
         this.timing = timing;
         this.wait = wait;
         this.minimumMembers = minimumMembers;
+        this.advice = advice;
         pollNanos = timing.electionNanos() / 2;
     }
 
     /** Returns what the removal of each unresponsive member waits for. */
     public List<String> warnings() {
         return warnings;
+    }
+
+    public long removals() {
+        return removals.get();
     }
 
     /** Polls the node until it stops. */
@@ -123,13 +143,15 @@ public final class LostMemberRemover {
         String reason = local.rules().suspendsAutomaticRemoval()
                 ? "moves are paused; run `cluster resume-moves` after the maintenance"
                 : suspect.obstacle;
-        return reason.isEmpty()
-                ? MemberIds.nameOf(id) + " is due for automatic removal once it has been unreachable for " + waitText()
+        String state = reason.isEmpty()
+                ? MemberIds.nameOf(id) + " is due for automatic removal once it has been unreachable for " + text(wait)
                 : "the automatic removal of " + MemberIds.nameOf(id) + " is blocked: " + reason;
+        Duration left = wait.minusNanos(suspect.waitedNanos).truncatedTo(ChronoUnit.SECONDS);
+        return state + " (remaining wait: " + text(left.isNegative() ? Duration.ZERO : left) + ")";
     }
 
-    private String waitText() {
-        return wait.toString().substring("PT".length()).toLowerCase(Locale.ROOT);
+    private static String text(Duration duration) {
+        return duration.toString().substring("PT".length()).toLowerCase(Locale.ROOT);
     }
 
     private void onSurvey(ConfState configuration, Map<Long, Suspect> probed, ReachabilityProbe.Survey survey) {
@@ -185,18 +207,30 @@ public final class LostMemberRemover {
             endAttempt(unreachable, "");
             return;
         }
+        String name = MemberIds.nameOf(due.get()) + " at " + local.contacts().addressOf(due.get());
         Reply<VoidResult> reply = ReplyCallbackFactory.of(
                 done -> worker.execute(() -> {
-                    LOG.warn(
-                            "{} was removed automatically, because it was unreachable for {}",
-                            MemberIds.nameOf(due.get()),
-                            waitText());
+                    onRemoved(name + " was removed automatically, because it was unreachable for " + text(wait));
                     endAttempt(unreachable, "");
                 }),
                 failure -> worker.execute(() -> endAttempt(unreachable, failure.text())));
         // The change checks the remaining voters' majority, and fails if the configuration has changed since the
         // survey.
         new RemoveLostHostTask(due.get()).remove(configuration, local, timing.requestDeadlineNanos(), reply);
+    }
+
+    /** Reports a removal as advice, because a warning would make the repaired cluster count as unhealthy. */
+    private void onRemoved(String text) {
+        LOG.warn("{}", text);
+        removals.incrementAndGet();
+        Instant now = Instant.ofEpochMilli(timing.clock().timeMillis()).truncatedTo(ChronoUnit.SECONDS);
+        String entry = text + " (" + now + "); restart or replace it, if you have not yet";
+        advice.add(entry);
+        recent.add(entry);
+        if (recent.size() > MAX_RECENT) {
+            advice.remove(recent.remove());
+        }
+        worker.schedule(() -> advice.remove(entry), RECENT_NANOS);
     }
 
     private void endAttempt(Map<Long, Suspect> unreachable, String obstacle) {

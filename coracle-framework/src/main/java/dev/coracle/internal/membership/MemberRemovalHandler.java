@@ -16,6 +16,7 @@ import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /** Stops a member that leaves its cluster, or learns that it was removed. */
 public final class MemberRemovalHandler {
@@ -29,6 +30,8 @@ public final class MemberRemovalHandler {
 
     /** Whether the application has asked this member to leave. */
     private volatile boolean leaving;
+
+    private volatile @Nullable IsolationTracker isolation;
 
     public MemberRemovalHandler(
             long id,
@@ -45,6 +48,11 @@ public final class MemberRemovalHandler {
         this.worker = worker;
         this.timer = timer;
         this.timing = timing;
+    }
+
+    /** Makes a removal that follows a long isolation ask for a restart. */
+    public void setIsolationTracker(IsolationTracker tracker) {
+        isolation = tracker;
     }
 
     /** Removes this member from the cluster and stops it. */
@@ -113,11 +121,7 @@ public final class MemberRemovalHandler {
                     MemberIds.nameOf(id) + " was removed from the cluster, but " + e.getMessage(), e));
             return;
         }
-        // If this member asked to leave, report LEFT, regardless of whether it learned of its removal from its own log
-        // or from the leader.
-        StopReason.Kind kind = leaving ? StopReason.Kind.LEFT : StopReason.Kind.REMOVED;
-        String reason = leaving ? "it left the cluster" : text;
-        lifecycle.stop(new StopReason(kind, MemberIds.nameOf(id) + " is no longer in the cluster: " + reason, null));
+        stop(leaving ? "it left the cluster" : text);
     }
 
     /**
@@ -125,7 +129,17 @@ public final class MemberRemovalHandler {
      * local log does not confirm a removal. The member can therefore be restarted if the others were wrong.
      */
     public void stopAsUnknown(String text) {
+        stop(text);
+    }
+
+    private void stop(String text) {
+        // If this member asked to leave, report LEFT, regardless of whether it learned of its removal from its own log
+        // or from the leader.
         StopReason.Kind kind = leaving ? StopReason.Kind.LEFT : StopReason.Kind.REMOVED;
-        lifecycle.stop(new StopReason(kind, MemberIds.nameOf(id) + " is no longer in the cluster: " + text, null));
+        IsolationTracker tracker = isolation;
+        boolean restart = kind == StopReason.Kind.REMOVED && tracker != null && tracker.wasIsolated();
+        String advice = restart ? ". It was cut off from the cluster, and rejoins when it is restarted" : "";
+        lifecycle.stop(new StopReason(
+                kind, MemberIds.nameOf(id) + " is no longer in the cluster: " + text + advice, null, restart));
     }
 }

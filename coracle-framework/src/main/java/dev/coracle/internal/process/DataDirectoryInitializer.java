@@ -53,16 +53,18 @@ final class DataDirectoryInitializer {
             found = directory.change(file -> file.withState(ClusterIdentityFile.State.LEFT));
         }
         if (found != null && found.state() == ClusterIdentityFile.State.LEFT) {
-            if (!(settings.mode instanceof MemberConfiguration.Mode.Join
-                    || settings.mode instanceof MemberConfiguration.Mode.Founders)) {
+            if (!settings.mayRejoin() || settings.requireData) {
+                String remedy = (settings.mayRejoin() ? "once" : "with " + settings.name("join"))
+                        + (settings.requireData ? " without " + settings.name("requireData") : "");
                 throw new StartException(
                         StartException.Kind.LEFT,
                         settings.name("dataDirectory") + ": " + directory.path() + " holds "
                                 + MemberIds.nameOf(found.id())
-                                + ", which left the cluster or was removed from it. To rejoin, start it with "
-                                + settings.name("join")
+                                + ", which left the cluster or was removed from it. To rejoin, start it "
+                                + remedy
                                 + ": it becomes a new member then, and the old data is set aside");
             }
+            LOG.info("{} was removed from its cluster, and joins it again with a new id", MemberIds.nameOf(found.id()));
             directory.setAside(found.id());
             found = null;
         }
@@ -110,20 +112,17 @@ final class DataDirectoryInitializer {
 
     /**
      * Asks the other members whether this member has been removed from the cluster. If so, it will rejoin as a new
-     * member. Only a member that is configured with {@code founders} (the list of initial members) can rejoin without a
-     * change of its settings. For any other member, returns false without asking.
+     * member. Returns false without asking, unless the member has {@code founders}, or both {@code join} and
+     * {@code removeLostAfter}.
      */
     private boolean wasRemoved(ClusterIdentityFile found) throws StartException {
-        if (!(settings.mode instanceof MemberConfiguration.Mode.Founders)
-                || found.state() == ClusterIdentityFile.State.LEFT) {
+        boolean asks = settings.mode instanceof MemberConfiguration.Mode.Founders
+                || (settings.mayRejoin() && settings.removeLostAfter != null);
+        if (!asks || found.state() == ClusterIdentityFile.State.LEFT) {
             return false;
         }
         requireNoContradiction(found);
-        boolean removed = seeds.wasRemoved(found);
-        if (removed) {
-            LOG.info("{} was removed from its cluster, and joins it again with a new id", MemberIds.nameOf(found.id()));
-        }
-        return removed;
+        return seeds.wasRemoved(found);
     }
 
     private void requireNoContradiction(ClusterIdentityFile found) throws StartException {

@@ -109,7 +109,7 @@ final class NewMemberInitializer {
         return members.size() == 1 && settings.isOnDisk() ? file.withFloor(CompatibilityVersion.CHECKPOINTS) : file;
     }
 
-    private ClusterIdentityFile byMode(long deadlineNanos) throws StartException {
+    private ClusterIdentityFile byMode(long deadlineNanos) throws StartException, StorageException {
         long incarnation = random();
         Dialect dialect = settings.dialect == null ? Dialect.NATIVE : settings.dialect;
         if (settings.mode instanceof MemberConfiguration.Mode.Listed listed) {
@@ -124,7 +124,9 @@ final class NewMemberInitializer {
         }
         if (settings.mode instanceof MemberConfiguration.Mode.Join join) {
             requireOtherAddress(join.addresses());
-            return join(join.addresses(), incarnation, deadlineNanos);
+            ClusterIdentityFile former = settings.removeLostAfter == null ? null : directory.formerMember();
+            return join(
+                    former == null ? join.addresses() : seeds.withRemainingPeers(former), incarnation, deadlineNanos);
         }
         List<String> reachable = List.copyOf(seeds.callAll(settings.seedAddresses(), CallKind.DIALECT, settings.kind)
                 .keySet());

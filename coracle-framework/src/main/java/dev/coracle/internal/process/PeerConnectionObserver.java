@@ -4,6 +4,7 @@ import dev.coracle.World;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.identity.CopiedDirectoryDetector;
 import dev.coracle.internal.identity.DuplicateClusterDetector;
+import dev.coracle.internal.identity.VacantAddressCaller;
 import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.membership.MemberRemovalHandler;
@@ -22,6 +23,7 @@ final class PeerConnectionObserver implements TransportListener {
     private final CopiedDirectoryDetector copies;
     private final MemberVersionTracker versions;
     private final DuplicateClusterDetector founderCheck;
+    private final VacantAddressCaller vacantAddresses;
     private final MemberRemovalHandler removal;
     private final MemberLifecycle lifecycle;
     private final World.Worker worker;
@@ -33,6 +35,7 @@ final class PeerConnectionObserver implements TransportListener {
             CopiedDirectoryDetector copies,
             MemberVersionTracker versions,
             DuplicateClusterDetector founderCheck,
+            VacantAddressCaller vacantAddresses,
             MemberRemovalHandler removal,
             MemberLifecycle lifecycle,
             World.Worker worker,
@@ -42,6 +45,7 @@ final class PeerConnectionObserver implements TransportListener {
         this.copies = copies;
         this.versions = versions;
         this.founderCheck = founderCheck;
+        this.vacantAddresses = vacantAddresses;
         this.removal = removal;
         this.lifecycle = lifecycle;
         this.worker = worker;
@@ -82,6 +86,8 @@ final class PeerConnectionObserver implements TransportListener {
             });
         } else if (code == RefusalCode.COPY || code == RefusalCode.RUNS_ELSEWHERE) {
             copies.refused(peer, code, text);
+        } else if (code == RefusalCode.CLUSTER || code == RefusalCode.RECEIVER) {
+            worker.execute(() -> vacantAddresses.onRefused(peer));
         }
     }
 

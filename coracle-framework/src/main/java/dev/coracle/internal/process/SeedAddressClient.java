@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 
 /**
  * Contacts existing cluster members at the addresses in a starting member's settings (the seed addresses). The calls
@@ -173,13 +174,29 @@ final class SeedAddressClient {
      * from this member's data directory.
      */
     boolean wasRemoved(ClusterIdentityFile found) throws StartException {
-        List<String> others = settings.seedAddresses().stream()
+        // After an automatic removal, the configured members may have been removed too, without knowing it. So also
+        // ask the recorded peers, and believe only a majority that denies the removal.
+        List<String> peers = settings.removeLostAfter == null ? List.of() : found.otherAddresses();
+        List<String> others = Stream.concat(settings.seedAddresses().stream(), peers.stream())
+                .distinct()
                 .filter(address -> !address.equals(settings.ownAddress()))
                 .toList();
         try (Caller caller = newCaller()) {
-            CompletableFuture<Boolean> removed = RemovedMemberStartupCheck.ask(caller, others, found);
+            CompletableFuture<Boolean> removed =
+                    RemovedMemberStartupCheck.ask(caller, others, found, (peers.size() + 1) / 2);
             BlockingWaitUtils.duringStart(world.threads(), removed, stopped);
             return removed.join();
+        }
+    }
+
+    /** Returns the configured addresses, followed by the removed member's peers that are still in its cluster. */
+    List<String> withRemainingPeers(ClusterIdentityFile former) throws StartException {
+        try (Caller caller = newCaller()) {
+            var peers = RemovedMemberStartupCheck.remainingPeers(caller, former, settings.seedAddresses());
+            BlockingWaitUtils.duringStart(world.threads(), peers, stopped);
+            return Stream.concat(settings.seedAddresses().stream(), peers.join().stream())
+                    .distinct()
+                    .toList();
         }
     }
 

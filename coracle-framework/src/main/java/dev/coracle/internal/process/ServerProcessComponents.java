@@ -22,6 +22,7 @@ import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.identity.CopiedDirectoryDetector;
 import dev.coracle.internal.identity.DuplicateClusterDetector;
 import dev.coracle.internal.identity.MemberConnectionAdmission;
+import dev.coracle.internal.identity.VacantAddressCaller;
 import dev.coracle.internal.local.DeferredNetworkReference;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.GroupAddressBook;
@@ -33,6 +34,7 @@ import dev.coracle.internal.member.ProcessWideServices;
 import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.member.RaftNodeStarter;
 import dev.coracle.internal.membership.AddressAnnouncer;
+import dev.coracle.internal.membership.IsolationTracker;
 import dev.coracle.internal.membership.LearnerPromoter;
 import dev.coracle.internal.membership.LogBasedMembershipProtocol;
 import dev.coracle.internal.membership.LostMemberRemover;
@@ -113,6 +115,7 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
     private final DataDirectoryDowngradeGuard downgradeGuard;
     private final MemberVersionTracker versions;
     private final DuplicateClusterDetector founderCheck;
+    private final VacantAddressCaller vacantAddresses;
     private final MembershipFileWriter recorder;
     private final RootGroupMembershipProtocol protocol;
     private final ReachabilityProbe reachability;
@@ -246,6 +249,14 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
                 settings, node, this::membership, directory, contacts, versionCall, worker, timer, timing);
         founderCheck = new DuplicateClusterDetector(
                 settings, directory, world.clock(), worker, node::hasReplayed, this::wasAlwaysAlone, lifecycle::stop);
+        vacantAddresses = new VacantAddressCaller(
+                settings,
+                world,
+                directory,
+                contacts,
+                network,
+                worker,
+                id -> node.hasReplayed() && membership().table().removed().contains(id));
 
         RaftifyLeaderRequestForwarder forwarder = raftify == null ? null : newForwarder(raftify);
         ProcessWideServices.DialectRules dialect = raftify == null || forwarder == null
@@ -379,6 +390,8 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
                 });
         StartupLogger startupLog = new StartupLogger(root, worker, timing);
         startupLog.logSummary(directory.member());
+        watchForOwnRemoval();
+        vacantAddresses.start(timing);
         new MemberStarter(
                         nodeStart,
                         node,
@@ -405,12 +418,22 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
         }
     }
 
+    /** Lets this member ask for a restart after an automatic removal, provided that it would then rejoin. */
+    private void watchForOwnRemoval() {
+        Duration wait = settings.removeLostAfter;
+        if (wait != null && settings.mayRejoin() && !settings.requireData) {
+            IsolationTracker isolation = new IsolationTracker(node, worker, timing, wait);
+            root.removal().setIsolationTracker(isolation);
+            isolation.poll();
+        }
+    }
+
     private void watchForLostMembers() {
         Duration wait = settings.removeLostAfter;
         LeaderTaskContext local = root.taskContext();
         if (wait != null && local != null) {
             LostMemberRemover remover =
-                    new LostMemberRemover(local, reachability, worker, timing, wait, settings.minimumMembers);
+                    new LostMemberRemover(local, reachability, worker, timing, wait, settings.minimumMembers, advice);
             lostMembers = remover;
             remover.poll();
             if (settings.isHost()) {
@@ -445,6 +468,7 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
                         copies,
                         versions,
                         founderCheck,
+                        vacantAddresses,
                         root.removal(),
                         lifecycle,
                         worker,
@@ -587,6 +611,12 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
         }
 
         @Override
+        public long automaticRemovals() {
+            LostMemberRemover remover = lostMembers;
+            return remover == null ? 0 : remover.removals();
+        }
+
+        @Override
         public List<String> identityWarnings() {
             return founderCheck.warnings();
         }
@@ -628,7 +658,7 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
 
         @Override
         public void disconnect() {
-            try {
+            try (vacantAddresses) {
                 hosting.stopGroups();
             } finally {
                 network.close();

@@ -530,6 +530,11 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
         }
     }
 
+    /** Returns whether the start mode lets a removed member join its cluster again. */
+    public boolean mayRejoin() {
+        return mode instanceof Mode.Join || mode instanceof Mode.Founders;
+    }
+
     /** Returns the configured addresses at which other members may be listening. */
     public List<String> seedAddresses() {
         if (mode instanceof Mode.Join join) {

@@ -9,6 +9,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.function.LongSupplier;
 
 /** Counts a member's elections, leader changes and failed requests for {@link MemberActivity}. */
 public final class MemberEventCounters {
@@ -22,6 +23,11 @@ public final class MemberEventCounters {
     private volatile long leaderSinceNanos;
     private final AtomicLongArray failedCommands = new AtomicLongArray(KINDS.length);
     private final AtomicLong failedReads = new AtomicLong();
+    private final LongSupplier automaticRemovals;
+
+    public MemberEventCounters(LongSupplier automaticRemovals) {
+        this.automaticRemovals = automaticRemovals;
+    }
 
     /** Records a role change. A pre-vote and the vote that follows it count as one election. */
     public void roleChanged(RoleName newRole) {
@@ -71,6 +77,8 @@ public final class MemberEventCounters {
                 failed,
                 failedReads.get(),
                 unreadyReason,
-                status.vitals());
+                status.vitals(),
+                false,
+                automaticRemovals.getAsLong());
     }
 }

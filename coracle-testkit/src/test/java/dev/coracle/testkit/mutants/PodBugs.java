@@ -28,6 +28,18 @@ final class PodBugs {
                     "ONE_DIRECTORY_AN_ID",
                     "internal/identity/BootstrapProbeResponder.java",
                     "suspect(caller.address());",
+                    ""),
+            new Mutant(
+                    "nobody calls the addresses of removed founders",
+                    "ONE_DIRECTORY_AN_ID",
+                    "internal/process/ServerProcessComponents.java",
+                    "vacantAddresses.start(timing);",
+                    ""),
+            new Mutant(
+                    "a removed founder forgets its cluster",
+                    "RECOVERY",
+                    "internal/identity/ClusterDiscoveryResponses.java",
+                    "|| each.getValue().clusterId() == formerCluster",
                     ""));
 
     private PodBugs() {}

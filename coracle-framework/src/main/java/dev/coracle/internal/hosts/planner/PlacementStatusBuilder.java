@@ -21,7 +21,8 @@ import java.util.stream.Stream;
  * Builds the report that shows operators which hosts run each group. It combines the catalogue, the information that
  * the hosts have reported, and the planned replica moves.
  */
-public record PlacementStatusBuilder(GroupCatalogueState state, HostZonesAndCapacities survey, PlacementPlan plan) {
+public record PlacementStatusBuilder(
+        GroupCatalogueState state, HostZonesAndCapacities survey, PlacementPlan plan, boolean removesLostHosts) {
     /**
      * Returns the placement status.
      *
@@ -125,7 +126,10 @@ public record PlacementStatusBuilder(GroupCatalogueState state, HostZonesAndCapa
                     && !state.hosts().contains(host)
                     && survey.figuresOf(host).awaitsVote()) {
                 obstacles.add(MemberIds.hostNameOf(host) + " cannot become a voter or receive replicas while the hosts "
-                        + silent + " do not answer. Start them, or run `cluster remove ID --lost` for each");
+                        + silent + " do not answer. Start them, or "
+                        + (removesLostHosts
+                                ? "wait for their automatic removal"
+                                : "run `cluster remove ID --lost` for each"));
             }
         }
         state.deletions().pending().forEach((name, deletion) -> {

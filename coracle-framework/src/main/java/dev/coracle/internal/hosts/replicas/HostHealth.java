@@ -236,7 +236,8 @@ public final class HostHealth implements HostedGroupsStatus {
                 own.failedReads(),
                 unreadyReason,
                 own.vitals(),
-                servesAlone);
+                servesAlone,
+                own.automaticRemovals());
         return new RaftStatus(
                 root.id(),
                 root.role(),

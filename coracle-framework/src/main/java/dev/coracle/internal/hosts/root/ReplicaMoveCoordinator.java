@@ -66,6 +66,8 @@ public final class ReplicaMoveCoordinator {
      */
     private final boolean isConfigured;
 
+    private final boolean removesLostHosts;
+
     /**
      * Whether the last placement plan found too little heap on the hosts. If so, the next planning round asks the hosts
      * for more exact estimates of their replicas' sizes.
@@ -97,7 +99,8 @@ public final class ReplicaMoveCoordinator {
             World.Worker worker,
             MemberTiming timing,
             ReplicaMoveMonitor moveMonitor,
-            boolean isConfigured) {
+            boolean isConfigured,
+            boolean removesLostHosts) {
         this.catalogue = catalogue;
         this.root = root;
         this.commands = commands;
@@ -108,6 +111,7 @@ public final class ReplicaMoveCoordinator {
         this.timing = timing;
         this.moveMonitor = moveMonitor;
         this.isConfigured = isConfigured;
+        this.removesLostHosts = removesLostHosts;
     }
 
     /** Returns a counter that increases while a move is waiting for running tasks. */
@@ -276,9 +280,10 @@ public final class ReplicaMoveCoordinator {
                 timing.tickNanos() / 2);
     }
 
-    private static PlacementStatusBuilder overview(
+    private PlacementStatusBuilder overview(
             GroupCatalogueState state, HostZonesAndCapacities answers, Map<Long, String> failed) {
-        return new PlacementStatusBuilder(state, answers, new PlacementPlanner(state, answers).plan(failed));
+        return new PlacementStatusBuilder(
+                state, answers, new PlacementPlanner(state, answers).plan(failed), removesLostHosts);
     }
 
     /** Replies with the placement status. Without a majority of the hosts, the status says that it may be stale. */

@@ -120,7 +120,8 @@ public final class ReplicaPlacementCoordinator {
                 resources.worker,
                 resources.timing,
                 moveMonitor,
-                usesZones || !replicas.isEmpty());
+                usesZones || !replicas.isEmpty(),
+                root.settings().removeLostAfter != null);
         requests = new ReplicaMoveRequestHandler(commands, updater, placementInfo, moveMonitor);
         route = root.route();
         hostRemover = succession(id, root.settings().replaces);

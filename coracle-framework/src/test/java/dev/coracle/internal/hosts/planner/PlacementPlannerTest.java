@@ -117,7 +117,7 @@ class PlacementPlannerTest {
     }
 
     private PlacementStatus status() {
-        return new PlacementStatusBuilder(catalogue.state(), survey(), planner().plan(Map.of()))
+        return new PlacementStatusBuilder(catalogue.state(), survey(), planner().plan(Map.of()), false)
                 .status(List.of(), group -> Duration.ofSeconds(1));
     }
 

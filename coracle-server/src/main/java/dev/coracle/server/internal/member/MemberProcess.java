@@ -42,7 +42,7 @@ public final class MemberProcess {
                     + " unit, as in 256MiB.";
     public static final String ENDED =
             "0:the member left the cluster, was removed, or received SIGTERM, SIGINT or SIGHUP";
-    public static final String FAILED = "1:the member failed to start, or failed later";
+    public static final String FAILED = "1:the member failed, or was removed while cut off and needs a restart";
     public static final String WRONG_ARGUMENTS = "2:invalid arguments";
 
     /**
@@ -177,7 +177,7 @@ public final class MemberProcess {
     }
 
     private int onStopped(StopReason reason) {
-        if (reason.kind() == StopReason.Kind.FAILED) {
+        if (reason.needsRestart()) {
             return failed(reason.text(), reason.cause());
         }
         spec.commandLine().getOut().println(spec.name() + " stopped: " + reason.text());

@@ -9,6 +9,7 @@ import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -48,6 +49,9 @@ public final class SimulatedStatefulSet {
     /** Whether the removal of the member on pod {@code victim} has been requested, and may still take effect. */
     private boolean removing;
 
+    /** The pods that are not restarted, because their machines are down. */
+    private final BitSet down = new BitSet();
+
     private Runnable atNewMember = () -> {};
 
     /** Creates the StatefulSet with one pod for each founder (initial member). */
@@ -74,12 +78,20 @@ public final class SimulatedStatefulSet {
 
     private void supervise(int host) {
         processes.after(Duration.ofNanos(random.nextLong(8 * SimulationTimeouts.ELECTION_NANOS)), () -> {
-            if (!processes.isUp(host)) {
+            if (!processes.isUp(host) && !down.get(host)) {
                 processes.host(host).disk().clearFault();
                 cluster.startPod(host, founders);
             }
             supervise(host);
         });
+    }
+
+    /** Crashes a pod and keeps it down, or lets it start again. */
+    public void setDown(int host, boolean value) {
+        down.set(host, value);
+        if (value) {
+            processes.ifUp(host, () -> processes.crash(host));
+        }
     }
 
     /**

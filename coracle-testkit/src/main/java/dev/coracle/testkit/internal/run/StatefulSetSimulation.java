@@ -16,6 +16,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.BitSet;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -25,7 +27,7 @@ import java.util.stream.IntStream;
  * One simulation run of the pods of a {@link SimulatedStatefulSet}. The pods start in any order and sometimes lose their
  * volumes. No acknowledged write may be lost, and the cluster must recover automatically. Some runs, called "reckless",
  * lose more volumes than the cluster can survive. In those, the pods may wait forever, but must not bootstrap a second
- * cluster.
+ * cluster. Some others end with the automatic removal of all founders, which then return.
  */
 public final class StatefulSetSimulation implements SeededSimulationRun {
     private static final int WRITES = 100;
@@ -36,6 +38,8 @@ public final class StatefulSetSimulation implements SeededSimulationRun {
      * second cluster. The time is several times as long as bootstrapping takes.
      */
     private static final Duration TEMPTATION = SimulationTimeouts.REQUEST_TIMEOUT.multipliedBy(8);
+
+    private static final Duration REMOVAL_WAIT = Duration.ofNanos(10 * SimulationTimeouts.ELECTION_NANOS);
 
     /** A state machine that stores the set of numbers written to it. */
     private static final class Numbers implements StateMachine<Integer, Integer> {
@@ -71,6 +75,11 @@ public final class StatefulSetSimulation implements SeededSimulationRun {
     private final PodFaults faults;
     private final BitSet acknowledged = new BitSet();
 
+    /** The IDs of the clusters that have acknowledged writes. */
+    private final Set<Long> writingClusters = new HashSet<>();
+
+    private boolean removesLost;
+
     public StatefulSetSimulation(long seed, Options options) {
         this.seed = seed;
         plan = options.plan();
@@ -85,7 +94,8 @@ public final class StatefulSetSimulation implements SeededSimulationRun {
                 Codec.int32(),
                 Codec.int32(),
                 host -> new Numbers(),
-                builder -> builder.snapshotEntries(snapshotEntries)
+                builder -> (removesLost ? builder.removeLostAfter(REMOVAL_WAIT, 3) : builder)
+                        .snapshotEntries(snapshotEntries)
                         .catchUpEntries(5)
                         .segmentBytes(16_384));
         founders = options.hosts() > 0 ? Math.max(3, options.hosts()) : random.nextInt(5) == 0 ? 5 : 3;
@@ -115,6 +125,9 @@ public final class StatefulSetSimulation implements SeededSimulationRun {
                 // the pods that joined later tell them that one exists.
                 IntStream.range(0, founders).forEach(pods::loseVolume);
                 processes.run(TEMPTATION);
+            } else if (losesVolumes && founders == 3 && random.nextBoolean()) {
+                removeFounders();
+                letFoundersReturn();
             }
         }
         return new SeedReport(
@@ -125,23 +138,80 @@ public final class StatefulSetSimulation implements SeededSimulationRun {
                 cluster.elections(),
                 faults.done(),
                 WRITES,
-                acknowledged.cardinality(),
+                acknowledged.get(0, WRITES).cardinality(),
                 cluster.machineChecker().applied(),
                 cluster.machineChecker().restored(),
                 processes.network().lost(),
                 SeedReport.Checkpoints.NONE);
     }
 
+    /** Enables automatic removal, adds a majority of other pods, and keeps the founders away until they are removed. */
+    private void removeFounders() {
+        removesLost = true;
+        IntStream.range(0, processes.hosts()).forEach(host -> processes.ifUp(host, () -> processes.kill(host)));
+        pods.scaleTo(2 * founders + 1);
+        // Let the timers of earlier partitions expire, because they would mend the network.
+        processes.run(TEMPTATION);
+        requireAllWrites();
+        for (int host = 0; host < founders; host++) {
+            if (random.nextInt(3) == 0) {
+                processes.isolate(host);
+            } else {
+                pods.setDown(host, true);
+            }
+        }
+        boolean removed = processes.runUntil(
+                () -> IntStream.range(founders, processes.hosts())
+                        .mapToObj(cluster::member)
+                        .allMatch(raft -> raft != null && raft.members().size() == founders + 1),
+                SimulationTimeouts.RECOVERY_LIMIT);
+        CommonSimulationSteps.require(Invariant.RECOVERY, removed, "the founders are not removed: " + cluster);
+    }
+
+    /** Brings the founders back under load, with or without their volumes, and crashes them while they rejoin. */
+    private void letFoundersReturn() {
+        int keptVolumes = random.nextBoolean() ? 0 : random.nextInt(1 << founders);
+        processes.note("the founders return, with the volumes " + Integer.toBinaryString(keptVolumes));
+        processes.mend();
+        for (int host = 0; host < founders; host++) {
+            if ((keptVolumes >> host & 1) == 0) {
+                pods.loseVolume(host);
+            }
+            pods.setDown(host, false);
+        }
+        for (int number = WRITES; number < WRITES + TEMPTATION.dividedBy(WRITE_INTERVAL); number++) {
+            int founder = random.nextInt(founders);
+            if (random.nextInt(15) == 0) {
+                processes.ifUp(founder, () -> processes.crash(founder));
+            }
+            write(number, random.nextInt(processes.hosts()));
+            processes.run(WRITE_INTERVAL);
+        }
+        if (keptVolumes == 0) {
+            // Follow the advice of the waiting founders.
+            processes.ifUp(0, () -> processes.kill(0));
+            cluster.startJoining(0, List.of(founders), 0);
+        }
+        requireAllWrites();
+    }
+
     private void write(int number, int host) {
         Raft<Integer, Integer, ?> raft = cluster.member(host);
-        if (raft != null && plan.hasOperation(number)) {
+        if (raft != null && (number >= WRITES || plan.hasOperation(number))) {
             var unused = cluster.calls()
                     .make(
                             processes.process(host),
                             "Raft.propose/1",
                             SimulationTimeouts.REQUEST_TIMEOUT,
                             () -> raft.propose(number))
-                    .thenAccept(acknowledged::set);
+                    .thenAccept(written -> onAcknowledged(written, raft.clusterId()));
+        }
+    }
+
+    private void onAcknowledged(int number, long clusterId) {
+        acknowledged.set(number);
+        if (writingClusters.add(clusterId) && writingClusters.size() > 1) {
+            processes.violated(Invariant.CLUSTERS_APART, "several clusters acknowledge writes: " + writingClusters);
         }
     }
 

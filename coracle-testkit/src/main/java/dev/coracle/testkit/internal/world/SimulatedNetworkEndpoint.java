@@ -185,7 +185,9 @@ final class SimulatedNetworkEndpoint {
     }
 
     void setPeer(long id, String address) {
-        removed.remove(id);
+        if (removed.remove(id)) {
+            refusedBy.remove(id);
+        }
         if (!address.equals(peers.put(id, address))) {
             process.after(network.delay(), () -> openStream(id, address));
         }

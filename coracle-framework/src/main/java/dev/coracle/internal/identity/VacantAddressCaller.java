@@ -1,0 +1,143 @@
+package dev.coracle.internal.identity;
+
+import dev.coracle.Caller;
+import dev.coracle.World;
+import dev.coracle.internal.directory.ClusterIdentityFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.identity.BootstrapProbeResult.Empty;
+import dev.coracle.internal.identity.BootstrapProbeResult.InCluster;
+import dev.coracle.internal.local.DeferredNetworkReference;
+import dev.coracle.internal.local.MemberAddressTracker;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.raft.RawNode;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps removed machines from creating a second cluster. A process with an empty directory learns of an existing
+ * cluster from the members' handshakes, which end when its member is removed. This class therefore probes the addresses
+ * in {@code founders} or {@code join} that belong to no member, and opens a Raft connection to a process there that
+ * needs to know. The connection is refused, but all releases take note of its handshake. Thread-safe.
+ */
+public final class VacantAddressCaller implements AutoCloseable {
+    /** The ID of a member that has bootstrapped a cluster, which {@link DuplicateClusterDetector} expects. */
+    private static final long FIRST_ID = 1;
+
+    /** A connection to a waiting process needs a peer ID that no member has. The IDs count down from this one. */
+    private static final long UNUSED_ID = 0xffff_ffffL;
+
+    /** A process that already objects to a bootstrap is usually about to join, so only every tenth probe connects. */
+    private static final int PROBES_PER_REMINDER = 10;
+
+    private final MemberConfiguration<?, ?, ?> settings;
+    private final World world;
+    private final DataDirectory directory;
+    private final MemberAddressTracker contacts;
+    private final DeferredNetworkReference network;
+    private final World.Worker worker;
+    private final LongPredicate isRemoved;
+
+    /** The peer ID of each open connection, by address. */
+    private final Map<String, Long> connections = new HashMap<>();
+
+    /** A caller without a cluster ID, which an empty process would refuse. Created when it is first needed. */
+    private @Nullable Caller caller;
+
+    private long probes;
+    private boolean closed;
+
+    public VacantAddressCaller(
+            MemberConfiguration<?, ?, ?> settings,
+            World world,
+            DataDirectory directory,
+            MemberAddressTracker contacts,
+            DeferredNetworkReference network,
+            World.Worker worker,
+            LongPredicate isRemoved) {
+        this.settings = settings;
+        this.world = world;
+        this.directory = directory;
+        this.contacts = contacts;
+        this.network = network;
+        this.worker = worker;
+        this.isRemoved = isRemoved;
+    }
+
+    /** Probes several times within the request timeout, which is how long empty founders wait for a handshake. */
+    public void start(MemberTiming timing) {
+        if (settings.removeLostAfter != null && settings.mayRejoin()) {
+            worker.repeat(this::probe, Math.min(timing.electionNanos(), timing.requestNanos() / 5));
+        }
+    }
+
+    private synchronized void probe() {
+        ClusterIdentityFile file = directory.member();
+        List<String> addresses = settings.seedAddresses();
+        boolean reminds = ++probes % PROBES_PER_REMINDER == 0;
+        for (int i = 0; i < addresses.size() && !closed; i++) {
+            String address = addresses.get(i);
+            long unusedId = UNUSED_ID - i;
+            if (address.equals(file.address()) || file.peers().containsValue(address)) {
+                connect(address, RawNode.NONE);
+                continue;
+            }
+            if (caller == null) {
+                caller = world.networks().caller(settings.channelCredentials, settings.kind);
+            }
+            var unused = BootstrapProbeResult.ask(caller, address, false)
+                    .thenCompose(result -> peerFor(address, result, unusedId, reminds))
+                    .thenAccept(peer -> worker.execute(() -> connect(address, peer)));
+        }
+    }
+
+    /** Returns the peer ID under which to connect to the process that gave this result, or 0 to leave it alone. */
+    private CompletableFuture<Long> peerFor(
+            String address, BootstrapProbeResult result, long unusedId, boolean reminds) {
+        if (result instanceof InCluster other
+                && other.configuration().clusterName().equals(settings.clusterName)) {
+            // Either a removed member that may reach none of the peers that it knows, or perhaps a second cluster.
+            CompletableFuture<Long> member =
+                    other.clusterId() == directory.member().clusterId()
+                            ? contacts.memberAt(address)
+                            : CompletableFuture.completedFuture(FIRST_ID);
+            return member.thenApply(id -> isRemoved.test(id) ? id : RawNode.NONE);
+        }
+        boolean waits =
+                result instanceof Empty empty && (reminds || empty.objection().isEmpty());
+        return CompletableFuture.completedFuture(waits ? unusedId : RawNode.NONE);
+    }
+
+    private synchronized void connect(String address, long peer) {
+        long current = connections.getOrDefault(address, RawNode.NONE);
+        if (closed || current == peer) {
+            return;
+        }
+        if (connections.remove(address, current)) {
+            network.transport().removePeer(current);
+        }
+        if (peer != RawNode.NONE && !connections.containsValue(peer)) {
+            connections.put(address, peer);
+            network.setPeer(peer, address);
+        }
+    }
+
+    /** Closes the connection to a waiting process that has seen the handshake. A retry could disturb its join. */
+    public synchronized void onRefused(long peer) {
+        if (!closed && !isRemoved.test(peer) && connections.values().remove(peer)) {
+            network.transport().removePeer(peer);
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        closed = true;
+        if (caller != null) {
+            caller.close();
+        }
+    }
+}
