@@ -40,7 +40,11 @@ import org.jspecify.annotations.Nullable;
  * @hidden
  */
 public record World(Clock clock, Disk disk, RandomGenerator random, Threads threads, Networks networks) {
-    /** The kind of tasks that a {@link Worker} runs. A host chooses the worker's thread pool by its purpose. */
+    /**
+     * The kind of tasks that a {@link Worker} runs. A host chooses the worker's thread pool by its purpose.
+     *
+     * @hidden
+     */
     public enum Purpose {
         /** Tasks that may block on disk I/O. This is the default purpose of a worker. */
         BLOCKING,

@@ -23,9 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param hardState the hard state to store, or {@link HardState#EMPTY} if it has not changed
  * @param readStates the confirmed read index requests
  * @param entries the entries to store
- * @param snapshot the snapshot to store and apply, or {@link Snapshot#EMPTY}. <strong>With Coracle's transports, its
- *     {@link Snapshot#data data} is empty</strong>, unlike in etcd. The transport has already written the data to the
- *     {@code SnapshotStore}, so read it from there
+ * @param snapshot the snapshot to store and apply, or {@link Snapshot#EMPTY}
  * @param committedEntries the entries to apply
  * @param messages the messages to send, in order
  * @param mustSync whether the hard state and the entries must be synced before the messages are sent
@@ -38,4 +36,14 @@ public record Ready(
         Snapshot snapshot,
         List<Entry> committedEntries,
         List<Message> messages,
-        boolean mustSync) {}
+        boolean mustSync) {
+    /**
+     * Returns the snapshot to store and apply, or {@link Snapshot#EMPTY}. <strong>With Coracle's transports, its
+     * {@link Snapshot#data() data} is empty</strong>, unlike in etcd. The transport has already written the data to the
+     * {@code SnapshotStore}, so restore the state from there.
+     */
+    @Override
+    public Snapshot snapshot() {
+        return snapshot;
+    }
+}

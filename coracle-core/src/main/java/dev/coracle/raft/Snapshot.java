@@ -3,11 +3,6 @@ package dev.coracle.raft;
 /**
  * A snapshot as the Raft core sees it (§7). It may consist of metadata only, because Coracle stores and transfers the
  * state machine's data outside the Raft core. The metadata then identifies that data.
- *
- * @param metadata the index, term and configuration of the last entry that the snapshot covers
- * @param data the application's state, if it travels in the message. <strong>It is empty in a snapshot that one of
- *     Coracle's transports has received</strong>, so restoring from it would silently lose the state. Read the data
- *     with {@code SnapshotStore.open(group, metadata.id())} instead
  */
 public record Snapshot(SnapshotMetadata metadata, Bytes data) {
     /** The value that stands for no snapshot. */
@@ -16,6 +11,16 @@ public record Snapshot(SnapshotMetadata metadata, Bytes data) {
     /** Returns a snapshot with the given metadata and no data, for data that is stored separately. */
     public static Snapshot of(SnapshotMetadata metadata) {
         return new Snapshot(metadata, Bytes.EMPTY);
+    }
+
+    /**
+     * Returns the application's state, if it travels with the snapshot. <strong>The data is empty in a snapshot that one
+     * of Coracle's transports has received</strong>, so restoring from it silently loses the state. Read the data with
+     * {@code SnapshotStore.open(group, metadata().id())} instead.
+     */
+    @Override
+    public Bytes data() {
+        return data;
     }
 
     /** Returns true if this value stands for no snapshot, that is, if its index is 0. */
