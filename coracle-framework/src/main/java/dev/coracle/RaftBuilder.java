@@ -226,7 +226,8 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * lower priority, unless the candidate's log is longer than this member's log.
      *
      * <p>A higher priority never deposes a current leader. The priority is ignored during a leadership transfer, and
-     * while this member is unable to serve as leader.
+     * once an election has failed for two election timeouts. A member that is healthy, running and caught up ranks above
+     * one that is not, whatever their priorities.
      */
     public RaftBuilder<C, R, S> priority(long value) {
         settings.priority = value;

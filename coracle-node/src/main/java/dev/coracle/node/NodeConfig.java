@@ -10,7 +10,9 @@ import dev.coracle.raft.RaftObserver;
 import dev.coracle.raft.RawNode;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -249,7 +251,8 @@ public final class NodeConfig implements Cloneable {
         /**
          * Sets this node's election priority; see {@link dev.coracle.raft.RaftConfig.Builder#priority}. The priority is
          * ignored during a leadership transfer, and while this node's disk or state machine is faulty. It is also
-         * ignored if a candidate's log ends in a later term than this node's. The default is 0.
+         * ignored if a candidate's log ends in a later term than this node's, and once an election has failed for two
+         * election timeouts. A node that is behind with applying ranks below the others. The default is 0.
          */
         public Builder priority(long value) {
             settings.priority = value;
@@ -263,6 +266,19 @@ public final class NodeConfig implements Cloneable {
          */
         public Builder applicationRunning(BooleanSupplier value) {
             settings.applicationRunning = Objects.requireNonNull(value, "applicationRunning");
+            return this;
+        }
+
+        /**
+         * Sets the function with which a leader finds a successor. It receives the IDs of voters, and returns a future
+         * of one that is healthy, running and caught up, or of 0. It is called on the event loop and must not block.
+         *
+         * <p>With this function, a node that is elected while it is behind with applying hands over to such a voter. A
+         * leader that cannot serve prefers such a voter, but does not wait for the future. By default, a leader hands
+         * over only after a fault, and tries the voters with the longest logs first.
+         */
+        public Builder successorProbe(Function<List<Long>, CompletableFuture<Long>> value) {
+            settings.successorProbe = Objects.requireNonNull(value, "successorProbe");
             return this;
         }
 

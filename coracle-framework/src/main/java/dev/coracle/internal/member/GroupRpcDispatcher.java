@@ -26,6 +26,7 @@ import dev.coracle.internal.status.MemberStatusProvider;
 import dev.coracle.internal.status.MemberStatusRpc;
 import dev.coracle.internal.verify.LocalStateDigester;
 import dev.coracle.node.Failure;
+import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
 import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.util.function.Consumer;
@@ -157,12 +158,17 @@ public final class GroupRpcDispatcher {
                 failure -> responder.unknown(
                         MemberIds.nameOf(node.id()) + " has not applied " + index + ": " + failure.text()));
         withDeadline(in, responder, deadlineNanos -> {
-            if (in.hasMore() && in.bool("onlyIfRunning") && !application.isRunning()) {
-                responder.refuse("the application of " + MemberIds.nameOf(node.id()) + " is starting or stopping");
+            if (in.hasMore() && in.bool("asSuccessor") && !mayLead()) {
+                responder.refuse(MemberIds.nameOf(node.id()) + " is unhealthy, or its application is not running");
             } else {
                 node.readAt(index, deadlineNanos, reply);
             }
         });
+    }
+
+    private boolean mayLead() {
+        RaftNode running = node.get();
+        return running != null && !running.declinesLeadership() && !mismatches.isUnready() && application.isRunning();
     }
 
     private void confirmApplied(Responder responder) {

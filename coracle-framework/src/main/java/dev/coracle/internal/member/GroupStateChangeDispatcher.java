@@ -9,6 +9,7 @@ import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.PendingLearnerPromotions;
 import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.internal.request.SuccessorFinder;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.status.MemberEventCounters;
 import dev.coracle.node.Clock;
@@ -29,6 +30,7 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
     private final QueryRunner<?, ?> queries;
     private final EffectComponents effects;
     private final RunningLeaderPreference preference;
+    private final SuccessorFinder successors;
     private final PendingLearnerPromotions joiners;
     private final ListenerNotifier listeners;
     private final World.Worker worker;
@@ -52,6 +54,7 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
             QueryRunner<?, ?> queries,
             EffectComponents effects,
             RunningLeaderPreference preference,
+            SuccessorFinder successors,
             PendingLearnerPromotions joiners,
             ListenerNotifier listeners,
             World.Worker worker,
@@ -65,6 +68,7 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
         this.queries = queries;
         this.effects = effects;
         this.preference = preference;
+        this.successors = successors;
         this.joiners = joiners;
         this.listeners = listeners;
         this.worker = worker;
@@ -79,6 +83,7 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
     @Override
     public void onLeader(long leader, long term) {
         counters.leaderChanged(leader, clock.nanoTime());
+        successors.onLeader(leader, term);
         preference.onLeadership(leader == node.id() ? term : 0);
         effects.onLeader(leader, term);
         if (leader != RawNode.NONE) {

@@ -38,6 +38,7 @@ import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.RequestTraceFactory;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
+import dev.coracle.internal.request.SuccessorFinder;
 import dev.coracle.internal.route.InProcessRpcCaller;
 import dev.coracle.internal.route.LocalNodeLeaderLocator;
 import dev.coracle.internal.route.MonitoredPeerRegistry;
@@ -96,6 +97,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
     private final LeadershipHandover leadership;
     private final MemberRemovalHandler removal;
     private final RunningLeaderPreference preference;
+    private final SuccessorFinder successors;
     private final MemberStatusProvider status;
     private final MemberReportCollector reports;
     private final SnapshotTaker snapshots;
@@ -246,6 +248,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
                 context.results(),
                 RemoteRequestRouter.Limit.NONE);
 
+        successors = new SuccessorFinder(timing);
         preference = new RunningLeaderPreference(
                 settings.application,
                 this::taskContext,
@@ -261,6 +264,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
                 queries,
                 effects,
                 preference,
+                successors,
                 joiners,
                 resources.listeners,
                 worker,
@@ -370,6 +374,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
                 context.contacts(),
                 joiners,
                 settings.application,
+                successors,
                 resources.timing.clock(),
                 resources.timer,
                 resources.timing.electionNanos());
@@ -410,6 +415,7 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
                 machine,
                 node,
                 observer,
+                this::findSuccessor,
                 lifecycle,
                 resources.threads,
                 timing.clock());
@@ -438,6 +444,15 @@ public final class RaftMemberComponents<C, R extends @Nullable Object, S extends
         }
         return new RaftNodeStarter(
                 runner, node, replica, machine, rules::mayPin, lifecycle, resources.worker, timing, resources.threads);
+    }
+
+    private CompletableFuture<Long> findSuccessor(List<Long> voters) {
+        LeaderTaskContext local = Objects.requireNonNull(taskContext());
+        // Leave the event loop, because a call may have to open a connection.
+        return CompletableFuture.completedFuture(voters)
+                .thenComposeAsync(
+                        all -> successors.findUnlessBackingOff(local, all, local.electionNanos()),
+                        task -> resources.timer.schedule(task, 0));
     }
 
     private void failParkedRequests() {

@@ -30,6 +30,7 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Configures and runs a member's {@link RaftNode}, and closes its threads and its log. */
@@ -41,6 +42,7 @@ final class RaftNodeRunner {
     private final ResettableStateMachine<?, ?> machine;
     private final DeferredRaftNodeReference node;
     private final RaftObserver observer;
+    private final Function<List<Long>, CompletableFuture<Long>> successorProbe;
     private final MemberLifecycle lifecycle;
     private final World.Threads threads;
     private final Clock clock;
@@ -58,6 +60,7 @@ final class RaftNodeRunner {
             ResettableStateMachine<?, ?> machine,
             DeferredRaftNodeReference node,
             RaftObserver observer,
+            Function<List<Long>, CompletableFuture<Long>> successorProbe,
             MemberLifecycle lifecycle,
             World.Threads threads,
             Clock clock) {
@@ -68,6 +71,7 @@ final class RaftNodeRunner {
         this.machine = machine;
         this.node = node;
         this.observer = observer;
+        this.successorProbe = successorProbe;
         this.lifecycle = lifecycle;
         this.threads = threads;
         this.clock = clock;
@@ -154,6 +158,7 @@ final class RaftNodeRunner {
         return builder.id(node.id())
                 .priority(settings.priority)
                 .applicationRunning(settings.application::isRunning)
+                .successorProbe(successorProbe)
                 .tickNanos(settings.tickInterval.toNanos())
                 .electionTicks(settings.electionTicks)
                 .heartbeatTicks(settings.heartbeatTicks)

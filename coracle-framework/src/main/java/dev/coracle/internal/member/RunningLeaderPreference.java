@@ -7,7 +7,6 @@ import dev.coracle.internal.command.QueryRunner;
 import dev.coracle.internal.effects.leader.DecidingStateMachineRunner;
 import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.request.RunningVoterFinder;
 import dev.coracle.internal.settings.ApplicationState;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.Failure;
@@ -107,6 +106,10 @@ final class RunningLeaderPreference implements ApplicationState.Listener {
             }
         }
         backoffs.clear();
+        LeaderTaskContext local = context.get();
+        if (local != null) {
+            local.successors().reset();
+        }
         probedTerm = 0;
         // A shutdown waits for only this attempt, so give slow voters more time.
         return enqueueAttempt(2 * timing.electionNanos(), false).thenRun(this::updateTurnGate);
@@ -141,7 +144,7 @@ final class RunningLeaderPreference implements ApplicationState.Listener {
             return CompletableFuture.completedFuture(false);
         }
         return candidates(local, term)
-                .thenCompose(voters -> RunningVoterFinder.find(local, voters, timing.electionNanos()))
+                .thenCompose(voters -> local.successors().findUnlessBackingOff(local, voters, timing.electionNanos()))
                 .thenApply(successor -> {
                     if (successor != RawNode.NONE) {
                         deferredQueryTerm = term;
@@ -166,7 +169,7 @@ final class RunningLeaderPreference implements ApplicationState.Listener {
 
     /** Returns the voters to probe. After a term's first attempt, omits unreachable ones, which would delay every request. */
     private CompletableFuture<List<Long>> candidates(LeaderTaskContext local, long term) {
-        List<Long> voters = local.replica().membership().configuration().voters().stream()
+        List<Long> voters = local.node().view().configuration().voters().stream()
                 .filter(voter -> voter != local.node().id() && !isBackingOff(voter))
                 .toList();
         if (probedTerm != term) {
@@ -224,25 +227,27 @@ final class RunningLeaderPreference implements ApplicationState.Listener {
         }
 
         private void offer(LeaderTaskContext local, List<Long> voters) {
-            var unused = RunningVoterFinder.find(local, voters, probeNanos).thenAccept(successor -> {
-                if (!voters.isEmpty()) {
-                    probedTerm = term;
-                }
-                if (successor == RawNode.NONE || !isNeeded()) {
-                    finish();
-                } else if (local.finishTasks() || interruptsTasks) {
-                    transfer(local, successor, voters);
-                } else if (gatesTurns) {
-                    // The tasks need turns to commit their outcomes. A later attempt hands over.
-                    finish(false);
-                } else {
-                    // Choose again afterward, because the successor may stop in the meantime.
-                    local.afterTasks(
-                            probeNanos,
-                            ReplyCallbackFactory.of(done -> {}, failure -> finish()),
-                            deadlineNanos -> offer(local, voters));
-                }
-            });
+            var unused = local.successors()
+                    .findUnlessBackingOff(local, voters, probeNanos)
+                    .thenAccept(successor -> {
+                        if (!voters.isEmpty()) {
+                            probedTerm = term;
+                        }
+                        if (successor == RawNode.NONE || !isNeeded()) {
+                            finish();
+                        } else if (local.finishTasks() || interruptsTasks) {
+                            transfer(local, successor, voters);
+                        } else if (gatesTurns) {
+                            // The tasks need turns to commit their outcomes. A later attempt hands over.
+                            finish(false);
+                        } else {
+                            // Choose again afterward, because the successor may stop in the meantime.
+                            local.afterTasks(
+                                    probeNanos,
+                                    ReplyCallbackFactory.of(done -> {}, failure -> finish()),
+                                    deadlineNanos -> offer(local, voters));
+                        }
+                    });
         }
 
         private void transfer(LeaderTaskContext local, long successor, List<Long> voters) {

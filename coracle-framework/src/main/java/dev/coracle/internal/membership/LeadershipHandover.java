@@ -65,8 +65,8 @@ public final class LeadershipHandover {
 
     /**
      * Transfers leadership to another voter if this node is the leader, so that stopping this node does not leave the
-     * cluster without a leader. The returned future completes when the transfer has succeeded or failed, which takes at
-     * most one election timeout after the running tasks have finished.
+     * cluster without a leader. The returned future completes when the transfer has succeeded or failed, which takes
+     * about one election timeout at most after the running tasks have finished.
      */
     public CompletableFuture<?> handOver() {
         LeaderTaskContext local = context.get();
@@ -80,7 +80,7 @@ public final class LeadershipHandover {
         }
         CompletableFuture<Failure> finished = new CompletableFuture<>();
         long timeoutNanos = Math.min(timing.electionNanos(), timing.requestNanos());
-        local.handOver(configuration.voters(), timing.nanoTime() + timeoutNanos, new Reply<VoidResult>() {
+        local.handOver(configuration.voters(), true, timing.nanoTime() + timeoutNanos, new Reply<VoidResult>() {
             @Override
             public void done(VoidResult nothing) {
                 throw Check.unreachable("a handover always reports its outcome as a failure");

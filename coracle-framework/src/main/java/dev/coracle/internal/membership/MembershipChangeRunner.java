@@ -166,7 +166,7 @@ public final class MembershipChangeRunner {
         }
         check(change, deadlineNanos, ReplyCallbackFactory.onDone(reply, proven -> {
             if (local.finishTasks()) {
-                local.handOver(VoterChange.without(proven, change.gaining()), deadlineNanos, reply);
+                local.handOver(VoterChange.without(proven, change.gaining()), false, deadlineNanos, reply);
             } else {
                 reply.failed(local.awaitingTasks());
             }

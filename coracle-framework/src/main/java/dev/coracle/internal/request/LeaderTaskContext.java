@@ -43,6 +43,7 @@ public record LeaderTaskContext(
         GroupAddressBook contacts,
         PendingLearnerPromotions joiners,
         ApplicationState application,
+        SuccessorFinder successors,
         Clock clock,
         RetryAndDeadlineScheduler timer,
         long electionNanos) {
@@ -120,12 +121,12 @@ public record LeaderTaskContext(
     }
 
     /**
-     * Transfers leadership to the most up-to-date responsive member of {@code voters}, so that the request can be
-     * retried there. This method therefore always fails {@code reply}. After a successful transfer, the failure is
+     * Transfers leadership to the best member of {@code voters}, so that the request can be retried there. Only a
+     * process that is not running, or a replica that is {@code closing}, settles for one that fails the probe. This method therefore always fails {@code reply}. After a successful transfer, the failure is
      * {@code NOT_LEADER} and names the new leader. Otherwise it explains why the transfer failed. If there is a
      * successor, running tasks finish first, and that time does not count toward the deadline.
      */
-    public void handOver(List<Long> voters, long deadlineNanos, Reply<?> reply) {
+    public void handOver(List<Long> voters, boolean closing, long deadlineNanos, Reply<?> reply) {
         node.status(deadlineNanos, ReplyCallbackFactory.onDone(reply, status -> {
             // Consider only peers in the replicate state, which excludes peers that have just disconnected or are far
             // behind.
@@ -137,52 +138,52 @@ public record LeaderTaskContext(
                     .sorted(Comparator.comparingLong(Status.PeerProgress::match).reversed())
                     .map(Status.PeerProgress::id)
                     .toList();
-            if (candidates.isEmpty()) {
-                reply.failed(new Failure(
-                        Failure.Kind.TRANSFERRING,
-                        node.id(),
-                        "no other voter is ready to take over from the leader, " + MemberIds.nameOf(node.id())));
-                return;
-            }
-            // The other voters run the same application. If it does not report its state, they all count as running.
-            if (application.isReported()) {
-                handOverToRunning(voters, candidates, deadlineNanos - clock.nanoTime(), reply);
-            } else {
-                handOverAfterTasks(voters, candidates, deadlineNanos, reply);
-            }
+            var unused = findSuccessor(candidates, closing ? electionNanos / 2 : electionNanos)
+                    .thenAccept(successor -> handOverTo(successor, candidates, voters, closing, deadlineNanos, reply));
         }));
     }
 
-    /** Prefers a candidate whose application is running. */
-    private void handOverToRunning(List<Long> voters, List<Long> candidates, long timeoutNanos, Reply<?> reply) {
-        var unused = RunningVoterFinder.find(this, candidates, electionNanos / 2)
-                .thenAccept(running -> {
-                    long deadlineNanos = clock.nanoTime() + timeoutNanos;
-                    if (running == RawNode.NONE && !application.isRunning()) {
-                        // The whole cluster is stopping or starting, and the tasks' resources may be closed, so do not
-                        // wait.
-                        transferNow(
-                                candidates.get(0),
-                                deadlineNanos,
-                                ReplyCallbackFactory.of(
-                                        leader -> reply.failed(notLeader(leader)),
-                                        failure -> reply.failed(new Failure(
-                                                Failure.Kind.TRANSFERRING, failure.leader(), failure.text()))));
-                    } else {
-                        List<Long> ordered = candidates.stream()
-                                .sorted(Comparator.comparing(id -> !id.equals(running)))
-                                .toList();
-                        handOverAfterTasks(voters, ordered, deadlineNanos, reply);
-                    }
-                });
+    /** If even this leader cannot keep up with the load, accepts a voter that is no further behind. */
+    private CompletableFuture<Long> findSuccessor(List<Long> candidates, long probeNanos) {
+        long commit = node.view().commit();
+        return SuccessorFinder.find(this, candidates, commit, probeNanos).thenCompose(successor -> {
+            long applied = node.view().applied();
+            return successor == RawNode.NONE && applied < commit
+                    ? SuccessorFinder.find(this, candidates, applied, probeNanos)
+                    : CompletableFuture.completedFuture(successor);
+        });
     }
 
-    private void handOverAfterTasks(List<Long> voters, List<Long> candidates, long deadlineNanos, Reply<?> reply) {
-        if (finishTasks()) {
-            transferToFirst(candidates, deadlineNanos, reply);
+    private void handOverTo(
+            long successor, List<Long> candidates, List<Long> voters, boolean closing, long dueNanos, Reply<?> reply) {
+        // The probe counts toward the deadline, but must leave some time for the transfer.
+        long timeoutNanos = Math.max(dueNanos - clock.nanoTime(), electionNanos / 2);
+        long deadlineNanos = clock.nanoTime() + timeoutNanos;
+        boolean takesAny = closing || !application.isRunning();
+        if (candidates.isEmpty() || (successor == RawNode.NONE && !takesAny)) {
+            reply.failed(new Failure(
+                    Failure.Kind.TRANSFERRING,
+                    node.id(),
+                    "no other voter is ready to take over from the leader, " + MemberIds.nameOf(node.id())));
+        } else if (successor == RawNode.NONE && application.isReported() && !application.isRunning()) {
+            // The whole cluster is stopping or starting, and the tasks' resources may be closed, so do not wait.
+            transferNow(
+                    candidates.get(0),
+                    deadlineNanos,
+                    ReplyCallbackFactory.of(
+                            leader -> reply.failed(notLeader(leader)),
+                            failure -> reply.failed(
+                                    new Failure(Failure.Kind.TRANSFERRING, failure.leader(), failure.text()))));
+        } else if (finishTasks()) {
+            List<Long> ordered = candidates.stream()
+                    .filter(id -> takesAny || id == successor)
+                    .sorted(Comparator.comparing(id -> id != successor))
+                    .toList();
+            transferToFirst(ordered, deadlineNanos, reply);
         } else {
             // Choose again afterward, because the successor may stop in the meantime.
-            afterTasks(deadlineNanos - clock.nanoTime(), reply, renewed -> handOver(voters, renewed, reply));
+            afterTasks(
+                    Math.max(timeoutNanos, electionNanos), reply, renewed -> handOver(voters, closing, renewed, reply));
         }
     }
 

@@ -65,8 +65,8 @@ public final class RpcClientUtils {
     }
 
     /**
-     * Encodes a {@link CallKind#AWAIT_APPLIED} request that the receiver refuses unless its application is running. Older
-     * releases ignore the final flag, and so count as running.
+     * Encodes a {@link CallKind#AWAIT_APPLIED} request that the receiver refuses unless it is healthy and its
+     * application is running. Older releases check only the application, or ignore the final flag.
      */
     public static byte[] successorProbeRequest(long receiver, long index, long timeoutNanos) {
         return new ByteWriter()

@@ -4,11 +4,12 @@ import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.request.LeaderTaskContext;
+import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Transfers leadership while this member's clock disagrees with the majority's. If no other member takes over, this
+ * Transfers leadership while this member's clock disagrees with the majority's. If no voter passes the probe and takes over, this
  * member remains the leader. Confined to the timer thread.
  */
 public final class ClockSkewLeaderTransfer {
@@ -46,15 +47,22 @@ public final class ClockSkewLeaderTransfer {
                 || local.node().view().leader() != local.node().id()) {
             timeouts = 0;
         } else if (++timeouts > 1 && (Long.bitCount(timeouts) == 1 || timeouts % MAX_PAUSE == 0)) {
-            log.delay(MemberIds.nameOf(local.node().id()) + " offers leadership to another voter: its clock is "
-                    + ClockSkewMonitor.describe(-vote.correctionMillis()) + " the majority's");
-            long successor = vote.successors()
+            long voter = vote.successors()
                     .get(Math.floorMod(tries++, vote.successors().size()));
-            local.node()
-                    .transferLeadership(
-                            successor,
-                            local.clock().nanoTime() + 2 * local.electionNanos(),
-                            ReplyCallbackFactory.ignored());
+            var unused = local.successors()
+                    .findUnlessBackingOff(local, List.of(voter), local.electionNanos())
+                    .thenAccept(successor -> {
+                        if (successor == voter) {
+                            transfer(local, voter, vote);
+                        }
+                    });
         }
+    }
+
+    private void transfer(LeaderTaskContext local, long successor, ClockSkewMeasurement vote) {
+        log.delay(MemberIds.nameOf(local.node().id()) + " offers leadership to another voter: its clock is "
+                + ClockSkewMonitor.describe(-vote.correctionMillis()) + " the majority's");
+        long deadlineNanos = local.clock().nanoTime() + 2 * local.electionNanos();
+        local.node().transferLeadership(successor, deadlineNanos, ReplyCallbackFactory.ignored());
     }
 }

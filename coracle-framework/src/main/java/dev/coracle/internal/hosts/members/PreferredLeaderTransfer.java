@@ -1,20 +1,19 @@
 package dev.coracle.internal.hosts.members;
 
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.membership.TransferLeadershipTask;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcClientUtils;
+import dev.coracle.internal.request.SuccessorFinder;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
-import java.time.Duration;
 import java.util.List;
 
 /**
- * Transfers the leadership to the first candidate that is a running voter and is not lagging. The leader accepts no commands
+ * Transfers the leadership to the first candidate that is a healthy, running and caught-up voter. The leader accepts no commands
  * during a transfer, so the transfer must be quick. A candidate therefore qualifies only if it applies the latest
  * entries within half an election timeout. Any replica of the group can start the transfer.
  *
@@ -51,27 +50,24 @@ record PreferredLeaderTransfer(
         }
         long id = candidates.get(position);
         Runnable next = () -> consider(position + 1, index);
-        String address = local.contacts().addressOf(id);
-        if (address == null
-                || (id == local.node().id() && !local.application().isRunning())
-                || !local.replica().membership().configuration().voters().contains(id)) {
+        if (!local.replica().membership().configuration().voters().contains(id)) {
             next.run();
-        } else if (id == local.node().id()) {
-            transfer(id, next);
-        } else {
-            long nanos = proofNanos();
-            byte[] request = RpcClientUtils.successorProbeRequest(id, index, nanos);
-            var unused = local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(nanos))
-                    .whenComplete((response, error) -> {
-                        if (error == null) {
+        } else if (id != local.node().id()) {
+            var unused = SuccessorFinder.find(local, List.of(id), index, proofNanos())
+                    .thenAccept(found -> {
+                        if (found == id) {
                             transfer(id, next);
                         } else if (deadlineNanos - local.clock().nanoTime() > 0) {
                             next.run();
                         } else {
-                            reply.failed(
-                                    ReplyCallbackFactory.failure(Failure.Kind.TIMED_OUT, RpcClientUtils.text(error)));
+                            reply.failed(ReplyCallbackFactory.failure(
+                                    Failure.Kind.TIMED_OUT, MemberIds.nameOf(id) + " was not ready to lead in time"));
                         }
                     });
+        } else if (local.application().isRunning() && !local.node().declinesLeadership()) {
+            transfer(id, next);
+        } else {
+            next.run();
         }
     }
 

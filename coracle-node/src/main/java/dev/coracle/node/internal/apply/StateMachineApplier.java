@@ -195,6 +195,7 @@ public final class StateMachineApplier extends ApplicationCodeWorker {
             }
             appliedIndex = entry.index();
             appliedTerm = entry.term();
+            activity.appliedTo(appliedIndex);
         }
         observer.onApplied(clock.nanoTime() - begin, entries.size());
         finish(requests, answered, entries.size());
@@ -230,6 +231,7 @@ public final class StateMachineApplier extends ApplicationCodeWorker {
         }
         appliedIndex = metadata.index();
         appliedTerm = metadata.term();
+        activity.appliedTo(appliedIndex);
         configuration = metadata.confState();
     }
 

@@ -31,6 +31,9 @@ public final class StateMachineCallMonitor {
      */
     private final AtomicLong steps = new AtomicLong();
 
+    /** The last applied index. Unlike the event loop's copy, it also advances within a batch. */
+    private final AtomicLong appliedIndex = new AtomicLong();
+
     private Step step = Step.APPLY;
     private long index;
 
@@ -51,6 +54,14 @@ public final class StateMachineCallMonitor {
         step = newStep;
         index = newIndex;
         steps.lazySet(steps.getPlain() + 1);
+    }
+
+    void appliedTo(long newIndex) {
+        appliedIndex.lazySet(newIndex);
+    }
+
+    public long appliedIndex() {
+        return appliedIndex.get();
     }
 
     void leave() {

@@ -45,6 +45,7 @@ public final class NodeHealthMonitor {
     private final ApplyTaskQueue applier;
     private final StateMachineCallMonitor activity;
     private final Supplier<@Nullable String> snapshotFault;
+    private final ApplyBacklogEstimator backlog;
 
     private long seenSteps;
 
@@ -68,9 +69,11 @@ public final class NodeHealthMonitor {
         this.applier = applier;
         this.activity = activity;
         this.snapshotFault = snapshotFault;
+        this.backlog = new ApplyBacklogEstimator(electionTicks, activity);
     }
 
-    public void tick() {
+    public void tick(long commit) {
+        backlog.tick(commit);
         fullTicks = store.hasSpace() ? 0 : fullTicks + 1;
         boolean hung = applierHangs();
         long steps = activity.steps();
@@ -108,6 +111,16 @@ public final class NodeHealthMonitor {
      */
     public boolean declinesLeadership() {
         return recoveryTicksLeft > 0 || writes.diskHangs() || !store.hasSpace() || snapshotFault.get() != null;
+    }
+
+    /** Returns whether this node is unhealthy, or its disk is about to count as hung. */
+    public boolean expectsFault() {
+        return declinesLeadership() || writes.diskStalls();
+    }
+
+    /** Returns whether the state machine would need more than an election timeout to reach {@code index}. */
+    public boolean isBehind(long index) {
+        return backlog.isBehind(index);
     }
 
     /** Describes the hung disk or state machine, or returns null if neither hangs. */

@@ -9,9 +9,10 @@ import dev.coracle.raft.RawNode;
 import java.util.function.BooleanSupplier;
 
 /**
- * Steers elections towards a leader that can serve requests. An unhealthy node lets other nodes campaign first. The
- * nodes' configured election priorities are ignored where they could block an election. Safety is not affected, because
- * only the Raft core compares logs and grants votes. Used only by the node's event loop.
+ * Steers elections towards a leader that is healthy, running and caught up. Each node ranks only itself: an unhealthy
+ * node lets the others campaign first, and a node that is not running or is behind lowers its priority. Every preference
+ * expires, so none can block an election. Safety is not affected, because only the Raft core compares logs and grants
+ * votes. Used only by the node's event loop.
  */
 public final class ElectionPolicy {
     /**
@@ -24,33 +25,46 @@ public final class ElectionPolicy {
      * The amount by which a node's priority drops while its application is not running. Unlike a delay, this does not
      * slow down an election in which all nodes are starting.
      */
-    private static final long PRIORITY_PENALTY = 1L << 62;
+    private static final long NOT_RUNNING_PENALTY = 1L << 62;
 
-    /** The number of election timeouts without a leader after which the penalty ends, so that it cannot block elections. */
-    private static final int PENALTY_TIMEOUTS = 2;
+    /** The amount by which a node's priority drops while its state machine is behind. */
+    private static final long BEHIND_PENALTY = 1L << 61;
+
+    /**
+     * For how many election timeouts priorities count after the first refused vote. Within that time, every preferred
+     * node that can campaign does so.
+     */
+    private static final int PRIORITY_TIMEOUTS = 2;
 
     /** The term of a new group's first election. The penalty would delay it, because only one node campaigns early. */
     private static final long FIRST_ELECTION_TERM = 2;
 
+    private final long id;
     private final RawNode core;
     private final StoredLog log;
     private final NodeHealthMonitor health;
     private final long delayTicks;
-    private final long penaltyTicks;
+    private final long priorityTicks;
     private final BooleanSupplier applicationRunning;
-    private long leaderlessTicks;
+
+    /** The ticks since this node first sent or received a refusal of a vote, or -1 if it has had a leader since. */
+    private long contestedTicks = -1;
+
+    /** The last term in which this node campaigned because a leader chose it. */
+    private long transferTerm;
 
     public ElectionPolicy(NodeSettings settings, RawNode core, StoredLog log, NodeHealthMonitor health) {
+        this.id = settings.id;
         this.core = core;
         this.log = log;
         this.health = health;
         this.delayTicks = (long) DELAY_TIMEOUTS * settings.electionTicks;
-        this.penaltyTicks = (long) PENALTY_TIMEOUTS * settings.electionTicks;
+        this.priorityTicks = (long) PRIORITY_TIMEOUTS * settings.electionTicks;
         this.applicationRunning = settings.applicationRunning;
     }
 
     public void tick() {
-        leaderlessTicks = core.leader() == RawNode.NONE ? leaderlessTicks + 1 : 0;
+        contestedTicks = contestedTicks < 0 || core.leader() == id ? -1 : contestedTicks + 1;
         core.setElectionDelay(health.declinesLeadership() ? delayTicks : 0);
     }
 
@@ -62,43 +76,66 @@ public final class ElectionPolicy {
         return message instanceof Message.TimeoutNow && health.declinesLeadership();
     }
 
-    /**
-     * Adjusts a received vote request, so that this node does not reject the candidate merely for its lower election
-     * priority. The candidate's priority is raised to the maximum in three cases: the leader chose it as successor,
-     * this node is unhealthy, or this node's log ends in an older term than the candidate's.
-     */
-    public Message incoming(Message message) {
-        if (!(message instanceof Message.VoteRequest request)) {
-            return message;
-        }
-        if (request.leaderTransfer() || health.declinesLeadership() || request.logTerm() > log.term(log.lastIndex())) {
-            return withPriority(request, Long.MAX_VALUE);
-        }
-        // Raising the candidate's priority has the same effect as lowering this node's.
-        return applicationRunning.getAsBoolean()
-                ? message
-                : withPriority(
-                        request, Math.min(request.priority(), Long.MAX_VALUE - PRIORITY_PENALTY) + PRIORITY_PENALTY);
+    public void leaderHeard() {
+        contestedTicks = -1;
+    }
+
+    /** Returns whether this node's current term began with a leadership transfer to it. */
+    public boolean wasChosen() {
+        return core.term() == transferTerm;
     }
 
     /**
-     * Gives an outgoing vote request the highest election priority if it is part of a leadership transfer. Voters that
-     * run an older release would otherwise reject a successor whose priority is lower than theirs. Lowers the priority
-     * of other vote requests while the application is not running.
+     * Adjusts the priority in a received vote request. The priority is ignored in four cases: the leader chose the
+     * candidate as successor, priorities have expired, this node is unhealthy, or this node's log ends in an older term
+     * than the candidate's.
      */
-    public Message outgoing(Message message) {
+    public Message incoming(Message message) {
+        noteRefusal(message);
         if (!(message instanceof Message.VoteRequest request)) {
             return message;
         }
-        if (request instanceof Message.Vote && request.leaderTransfer()) {
+        if (ignoresPriority(request) || health.declinesLeadership() || request.logTerm() > log.term(log.lastIndex())) {
             return withPriority(request, Long.MAX_VALUE);
         }
-        return applicationRunning.getAsBoolean()
-                        || leaderlessTicks > penaltyTicks
-                        || request.term() <= FIRST_ELECTION_TERM
-                ? message
-                : withPriority(
-                        request, Math.max(request.priority(), Long.MIN_VALUE + PRIORITY_PENALTY) - PRIORITY_PENALTY);
+        // Raising the candidate's priority has the same effect as lowering this node's.
+        long penalty = penalty();
+        return withPriority(request, Math.min(request.priority(), Long.MAX_VALUE - penalty) + penalty);
+    }
+
+    /**
+     * Adjusts the priority in an outgoing vote request. Where priorities do not count, the request gets the highest
+     * one, because voters that run an older release would still compare them.
+     */
+    public Message outgoing(Message message) {
+        noteRefusal(message);
+        if (!(message instanceof Message.VoteRequest request)) {
+            return message;
+        }
+        if (request.leaderTransfer()) {
+            transferTerm = request.term();
+        }
+        long penalty = request.term() <= FIRST_ELECTION_TERM ? 0 : penalty();
+        return withPriority(
+                request,
+                ignoresPriority(request)
+                        ? Long.MAX_VALUE
+                        : Math.max(request.priority(), Long.MIN_VALUE + penalty) - penalty);
+    }
+
+    private void noteRefusal(Message message) {
+        if (contestedTicks < 0 && message instanceof Message.VoteResponse response && response.reject()) {
+            contestedTicks = 0;
+        }
+    }
+
+    private boolean ignoresPriority(Message.VoteRequest request) {
+        return request.leaderTransfer() || contestedTicks > priorityTicks;
+    }
+
+    private long penalty() {
+        return (applicationRunning.getAsBoolean() ? 0 : NOT_RUNNING_PENALTY)
+                + (health.isBehind(core.committed()) ? BEHIND_PENALTY : 0);
     }
 
     private static Message withPriority(Message.VoteRequest request, long priority) {

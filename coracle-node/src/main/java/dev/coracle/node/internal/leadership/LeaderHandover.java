@@ -6,6 +6,7 @@ import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.node.internal.base.NodeState;
 import dev.coracle.node.internal.base.RaftTickClock;
 import dev.coracle.node.internal.base.RequestFailureFactory;
+import dev.coracle.node.internal.health.NodeHealthMonitor;
 import dev.coracle.node.internal.request.InFlightRequestTracker;
 import dev.coracle.node.internal.request.NodeRequest;
 import dev.coracle.node.internal.storage.OutstandingWrites;
@@ -52,6 +53,11 @@ public final class LeaderHandover {
     private final NodeState nodeState;
     private final OutstandingWrites writes;
     private final InFlightRequestTracker openRequests;
+    private final NodeHealthMonitor health;
+    private final SuccessorSearch search;
+
+    /** The log's last index when this leader was elected, or 0 if it keeps the leadership even while it is behind. */
+    private long inheritedIndex;
 
     /** The request for the leadership transfer in progress, or null. It is cleared when the transfer ends. */
     private NodeRequest.@Nullable Transfer transfer;
@@ -89,7 +95,8 @@ public final class LeaderHandover {
             NodeState nodeState,
             RaftTickClock ticks,
             OutstandingWrites writes,
-            InFlightRequestTracker openRequests) {
+            InFlightRequestTracker openRequests,
+            NodeHealthMonitor health) {
         this.id = settings.id;
         this.name = settings.logPrefix + "node " + Long.toUnsignedString(id);
         this.pauseTicks = (long) PAUSE_TIMEOUTS * settings.electionTicks;
@@ -98,6 +105,30 @@ public final class LeaderHandover {
         this.nodeState = nodeState;
         this.writes = writes;
         this.openRequests = openRequests;
+        this.health = health;
+        this.search = new SuccessorSearch(settings, nodeState, ticks);
+    }
+
+    /** Called when this node becomes the leader. {@code chosen} tells whether its predecessor transferred to it. */
+    public void onElected(long lastIndex, boolean chosen) {
+        inheritedIndex = chosen || !search.isEnabled() ? 0 : lastIndex;
+        search.reset();
+    }
+
+    /** Only the inherited entries count, so that load alone moves no leadership. */
+    private boolean isElectedBehind() {
+        return nodeState.isLeader() && health.isBehind(inheritedIndex);
+    }
+
+    /** Probes the voters as soon as a fault is in sight, so that the handover need not wait for the result. */
+    public void searchSuccessor() {
+        // Until the inherited entries are committed, a voter that has not applied them would pass the probe.
+        if ((nodeState.isLeader() && health.expectsFault())
+                || (isElectedBehind() && core.committed() >= inheritedIndex)) {
+            search.advance(offered);
+        } else {
+            search.reset();
+        }
     }
 
     /** Starts a requested leadership transfer. The request fails if another transfer is in progress. */
@@ -180,7 +211,7 @@ public final class LeaderHandover {
 
     /**
      * Gives up leadership if this leader's disk hangs, because the leader can then neither apply entries nor respond to
-     * proposals. It first tries to transfer leadership to the most up-to-date voter, even if that voter is far behind.
+     * proposals. It first tries to transfer leadership to the best voter, even if that voter is far behind.
      * If the transfer fails, it steps down.
      */
     public void leaveIfDiskHangs() {
@@ -192,8 +223,8 @@ public final class LeaderHandover {
         if (status.transferee() != RawNode.NONE) {
             return;
         }
-        Status.PeerProgress successor = successor(status, List.of());
-        if (successor == null) {
+        long successor = successor(status, List.of());
+        if (successor == RawNode.NONE) {
             return; // Remain the leader, because there is no other voter.
         }
         if (triedTransfer) {
@@ -203,9 +234,9 @@ public final class LeaderHandover {
             LOGGER.warn(
                     "{} transfers leadership to node {}: no write to its disk has completed for two election timeouts",
                     name,
-                    Long.toUnsignedString(successor.id()));
+                    Long.toUnsignedString(successor));
             triedTransfer = true;
-            core.transferLeader(successor.id());
+            core.transferLeader(successor);
         }
     }
 
@@ -224,9 +255,9 @@ public final class LeaderHandover {
     }
 
     /**
-     * Tries to transfer leadership to one voter after another while this leader is unhealthy. Each voter has one
-     * election timeout to take over. If none does, this node stays leader, because an election would not find a better
-     * leader.
+     * Tries to transfer leadership to one voter after another while this leader is unhealthy, or was elected while
+     * it was behind. Each voter has one election timeout to take over. If none does, this node stays leader, because an
+     * election would not find a better leader. A leader that still serves tries only voters that pass the probe.
      *
      * @param fault why this node should not lead, or null if it is healthy
      * @param serves whether this node still commits and applies entries despite the fault
@@ -236,7 +267,7 @@ public final class LeaderHandover {
             offering = false;
             resumeLeavingJoint();
         }
-        if (fault == null || !nodeState.isLeader() || writes.diskHangs()) {
+        if ((fault == null && !isElectedBehind()) || !nodeState.isLeader() || writes.diskHangs()) {
             offered.clear();
             logged = false;
             extraPauseTicks = 0;
@@ -247,20 +278,27 @@ public final class LeaderHandover {
         if (!free || ticks.now() < nextOfferTick + (serves && offered.isEmpty() ? extraPauseTicks : 0)) {
             return;
         }
-        Status.PeerProgress next = successor(status, offered);
-        if (next == null) {
+        Long next = serves && search.isEnabled() ? search.result() : Long.valueOf(successor(status, offered));
+        if (next == null || (next == RawNode.NONE && serves && search.isEnabled() && offered.isEmpty())) {
+            return;
+        }
+        if (next == RawNode.NONE) {
             offered.clear();
             nextOfferTick = ticks.now() + pauseTicks;
             extraPauseTicks = Math.min(2 * extraPauseTicks + pauseTicks, (MAX_PAUSE_FACTOR - 1) * pauseTicks);
             return;
         }
-        if (!logged) {
+        if (fault == null) {
+            LOGGER.info(
+                    "{} offers leadership to node {}: its state machine is behind", name, Long.toUnsignedString(next));
+        } else if (!logged) {
             logged = true;
             LOGGER.warn("{} offers leadership to the other voters: {}", name, fault);
         }
-        offered.add(next.id());
+        offered.add(next);
+        search.reset();
         offering = true;
-        core.transferLeader(next.id());
+        core.transferLeader(next);
     }
 
     /**
@@ -275,18 +313,22 @@ public final class LeaderHandover {
     }
 
     /**
-     * Tells whether this leader is offering leadership to another voter. The Raft core accepts no proposals during that
-     * time.
+     * Tells whether proposals should wait. The Raft core accepts none during an offer. A leader that was elected while it
+     * was behind could not apply them yet, and their callers can retry on a successor only if they were not appended.
      */
-    public boolean isOffering() {
-        return offering;
+    public boolean holdsProposals() {
+        return offering || isElectedBehind();
     }
 
     /**
-     * Returns the voter with the highest match index, leaving out this node and {@code excluded}. Returns null if there
-     * is none.
+     * Returns the voter that has passed the probe, or else the one with the highest match index, leaving out this node
+     * and {@code excluded}. Returns {@link RawNode#NONE} if there is none.
      */
-    private Status.@Nullable PeerProgress successor(Status status, Collection<Long> excluded) {
+    private long successor(Status status, Collection<Long> excluded) {
+        Long probed = search.result();
+        if (probed != null && probed != RawNode.NONE) {
+            return probed;
+        }
         Status.PeerProgress best = null;
         for (Status.PeerProgress peer : status.progress()) {
             boolean votes = peer.id() != id && status.configuration().voters().contains(peer.id());
@@ -294,7 +336,7 @@ public final class LeaderHandover {
                 best = peer;
             }
         }
-        return best;
+        return best == null ? RawNode.NONE : best.id();
     }
 
     private static boolean isBetter(Status.PeerProgress peer, Status.PeerProgress other) {

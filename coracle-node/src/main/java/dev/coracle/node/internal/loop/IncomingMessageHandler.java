@@ -132,6 +132,7 @@ final class IncomingMessageHandler {
         if (leaderHeard) {
             voteGuard.discardElapsedTicks();
             failover.leaderHeard(nowNanos);
+            electionPolicy.leaderHeard();
         }
         return count;
     }

@@ -143,6 +143,7 @@ public final class RaftEventLoop extends AbstractNodeWorker {
     private final StatusReporter statusReporter;
 
     private volatile Runnable help = this::wake;
+    private volatile boolean declinesLeadership;
 
     /**
      * Whether the apply thread may skip waking the event loop when it finishes tasks. The loop then collects those
@@ -209,7 +210,7 @@ public final class RaftEventLoop extends AbstractNodeWorker {
 
         electionPolicy = new ElectionPolicy(settings, core, log, health);
         failover = new FastFailover(settings, core, nodeState, voteGuard, health);
-        handover = new LeaderHandover(settings, core, nodeState, ticks, writes, openRequests);
+        handover = new LeaderHandover(settings, core, nodeState, ticks, writes, openRequests, health);
         outbox = new RaftMessageSender(
                 settings, core, transport, writes, lease, voteGuard, peers, failover, electionPolicy);
         readQuorum = new ReadQuorumSelector(id, nodeState);
@@ -295,6 +296,11 @@ public final class RaftEventLoop extends AbstractNodeWorker {
 
     public NodeView view() {
         return nodeState.view();
+    }
+
+    /** Returns whether this node was too unhealthy to lead at its last tick. Any thread may call this. */
+    public boolean declinesLeadership() {
+        return declinesLeadership;
     }
 
     /**
@@ -552,7 +558,7 @@ public final class RaftEventLoop extends AbstractNodeWorker {
         for (int i = 0; i < due; i++) {
             ticks.increment();
             peers.tick();
-            health.tick();
+            health.tick(core.committed());
             commitStalls.tick();
             log.readMemory().tick(this::onSilentFollower);
             electionPolicy.tick();
@@ -568,6 +574,8 @@ public final class RaftEventLoop extends AbstractNodeWorker {
         snapshots.replaceIfStoreNeedsRoom();
         writes.addPostponed(overloaded);
         handover.answerFinishedRequests();
+        declinesLeadership = health.declinesLeadership();
+        handover.searchSuccessor();
         handover.leaveIfDiskHangs();
 
         String fault = health.fault();
@@ -609,6 +617,7 @@ public final class RaftEventLoop extends AbstractNodeWorker {
         if (ready.softState() != null) {
             if (nodeState.isLeader()) {
                 uncommitted.onElected();
+                handover.onElected(log.lastIndex(), electionPolicy.wasChosen());
             } else {
                 log.dropFetchedForFollowers();
                 outbox.cancelSnapshots();

@@ -77,9 +77,9 @@ final class RequestDispatcher {
     }
 
     private int proposeWaiting() {
-        // Delay proposals while this leader is offering its leadership to another voter. If the disk is full, do not
-        // delay them, because they will be refused anyway.
-        boolean held = handover.isOffering() && store.hasSpace();
+        // Delay proposals while this leader is trying to hand over. If the disk is full, do not delay them,
+        // because they will be refused anyway.
+        boolean held = handover.holdsProposals() && store.hasSpace();
         return proposer.proposeWaiting(nodeState.leader(), writes.hasRoomForEntries() && !held);
     }
 

@@ -134,6 +134,11 @@ public final class OutstandingWrites {
         return count > 0 && ticks.now() - lastProgressTick > (makesRoom ? ROOM_PATIENCE * hangTicks : hangTicks);
     }
 
+    /** Returns whether no outstanding write has finished for one election timeout. */
+    public boolean diskStalls() {
+        return count > 0 && ticks.now() - lastProgressTick > hangTicks / 2;
+    }
+
     /**
      * Records the current value of {@code LogStore.progressTowardsRoom()}, a counter that increases while the log frees
      * disk space. Called at each tick.

@@ -1,0 +1,130 @@
+package dev.coracle.internal.request;
+
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.RpcClientUtils;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.node.NodeView;
+import dev.coracle.raft.RawNode;
+import dev.coracle.transport.grpc.CallException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Finds a successor for a group's leader: a voter that is healthy, running and caught up. The probe cannot tell whether
+ * a voter reaches a majority, so this class also backs off after a handover that has left the group without a leader.
+ * Thread-safe.
+ */
+public final class SuccessorFinder {
+    private static final int MIN_BACKOFF_TIMEOUTS = 4;
+    private static final int MAX_BACKOFF_TIMEOUTS = 64;
+
+    private final MemberTiming timing;
+
+    /** The voters that have failed to win their election. They are skipped while another voter qualifies. */
+    private final Set<Long> failed = new HashSet<>();
+
+    /** The latest successor whose election has no known outcome, or {@link RawNode#NONE}. */
+    private long chosen;
+
+    private long chosenTerm;
+    private long chosenNanos;
+    private int backoffTimeouts;
+    private long backoffStartNanos;
+
+    public SuccessorFinder(MemberTiming timing) {
+        this.timing = timing;
+    }
+
+    /** Finds a successor for a handover that nobody has requested. Finds none during a backoff. */
+    public CompletableFuture<Long> findUnlessBackingOff(LeaderTaskContext local, List<Long> voters, long timeoutNanos) {
+        NodeView view = local.node().view();
+        List<Long> candidates;
+        synchronized (this) {
+            if (view.leader() != local.node().id() || isBackingOff()) {
+                return CompletableFuture.completedFuture(RawNode.NONE);
+            }
+            candidates =
+                    voters.stream().filter(voter -> !failed.contains(voter)).toList();
+        }
+        return find(local, candidates, view.commit(), timeoutNanos).thenApply(found -> onFound(found, view.term()));
+    }
+
+    private boolean isBackingOff() {
+        return backoffTimeouts > 0 && timing.nanoTime() - backoffStartNanos < backoffTimeouts * timing.electionNanos();
+    }
+
+    private synchronized long onFound(long successor, long term) {
+        if (successor == RawNode.NONE) {
+            failed.clear();
+        } else {
+            chosen = successor;
+            chosenTerm = term;
+            chosenNanos = timing.nanoTime();
+        }
+        return successor;
+    }
+
+    /** Called with each change of the leader. A successful handover elects its successor in the very next term. */
+    public synchronized void onLeader(long leader, long term) {
+        if (chosen == RawNode.NONE) {
+            return;
+        }
+        if (leader == RawNode.NONE) {
+            // If the term has ended much later than the choice, no handover has ended it.
+            boolean isRecent = timing.nanoTime() - chosenNanos < 2 * timing.electionNanos();
+            chosen = isRecent ? chosen : RawNode.NONE;
+        } else if (term == chosenTerm + 1) {
+            reset();
+        } else {
+            failed.add(chosen);
+            chosen = RawNode.NONE;
+            backoffTimeouts = Math.max(MIN_BACKOFF_TIMEOUTS, Math.min(2 * backoffTimeouts, MAX_BACKOFF_TIMEOUTS));
+            backoffStartNanos = timing.nanoTime();
+        }
+    }
+
+    /** Forgets all earlier handovers. */
+    public synchronized void reset() {
+        failed.clear();
+        chosen = RawNode.NONE;
+        backoffTimeouts = 0;
+    }
+
+    /**
+     * Probes the voters concurrently. Completes with the first that is healthy and running and has applied
+     * {@code index}, or with {@link RawNode#NONE}.
+     */
+    public static CompletableFuture<Long> find(
+            LeaderTaskContext local, List<Long> voters, long index, long timeoutNanos) {
+        CompletableFuture<Long> first = new CompletableFuture<>();
+        CompletableFuture<?>[] probes = voters.stream()
+                .map(voter -> probe(local, voter, index, timeoutNanos).thenAccept(qualifies -> {
+                    if (qualifies) {
+                        first.complete(voter);
+                    }
+                }))
+                .toArray(CompletableFuture<?>[]::new);
+        var unused = CompletableFuture.allOf(probes).thenRun(() -> first.complete(RawNode.NONE));
+        return first;
+    }
+
+    private static CompletableFuture<Boolean> probe(
+            LeaderTaskContext local, long voter, long index, long timeoutNanos) {
+        String address = local.contacts().addressOf(voter);
+        if (address == null) {
+            return CompletableFuture.completedFuture(false);
+        }
+        byte[] request = RpcClientUtils.successorProbeRequest(voter, index, timeoutNanos);
+        return local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(timeoutNanos))
+                .handle((response, error) -> error == null || isUnsupported(error));
+    }
+
+    /** Returns whether the voter runs raftify or a release without the call. Such a voter qualifies. */
+    private static boolean isUnsupported(Throwable error) {
+        return RpcClientUtils.is(CallException.Kind.UNKNOWN_METHOD, error)
+                || RpcClientUtils.isUnknownKind(CallKind.AWAIT_APPLIED, RpcClientUtils.text(error));
+    }
+}
