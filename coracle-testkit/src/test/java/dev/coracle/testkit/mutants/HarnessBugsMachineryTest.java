@@ -41,6 +41,7 @@ class HarnessBugsMachineryTest {
                 CheckpointBugs.ALL,
                 PodBugs.ALL,
                 LostMemberBugs.ALL,
+                LeadershipBugs.ALL,
                 HostBugs.ALL,
                 EffectBugs.ALL,
                 BankBugs.ALL,

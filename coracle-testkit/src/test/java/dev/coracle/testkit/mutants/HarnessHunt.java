@@ -105,6 +105,9 @@ final class HarnessHunt {
         if (LostMemberBugs.ALL.contains(mutant)) {
             return "removal";
         }
+        if (LeadershipBugs.ALL.contains(mutant)) {
+            return "leadership";
+        }
         if (BankBugs.ALL.contains(mutant)) {
             return "bank";
         }

@@ -1,6 +1,7 @@
 package dev.coracle.testkit.mutants;
 
 import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.LeadershipSimulation;
 import dev.coracle.testkit.LostMemberSimulation;
 import dev.coracle.testkit.Simulation;
 import dev.coracle.testkit.Violation;
@@ -18,6 +19,10 @@ public final class SeedWorld {
                 LostMemberSimulation.run(seed);
                 return "";
             }
+            if (kind.equals("leadership")) {
+                LeadershipSimulation.run(seed);
+                return "";
+            }
             Simulation<?, ?, ?> simulation = switch (kind) {
                 case "store" -> Simulation.ofSharedStructures();
                 case "disk" -> Simulation.ofRegistersOnDisk();
@@ -31,6 +36,8 @@ public final class SeedWorld {
             simulation.run(seed);
             return "";
         } catch (LostMemberSimulation.BrokenPromise found) {
+            return found.promise.name();
+        } catch (LeadershipSimulation.BrokenPromise found) {
             return found.promise.name();
         } catch (Violation found) {
             if (found.invariant() == Invariant.SIMULATION) {

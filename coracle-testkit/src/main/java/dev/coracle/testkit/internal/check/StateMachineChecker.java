@@ -237,6 +237,7 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
         private @Nullable Pin openPin;
 
         private Runnable beforePin = () -> {};
+        private Runnable beforeApply = () -> {};
 
         private CheckedMachine(String member, StateMachine<C, R> own, StateMachine<C, R> machine) {
             this.own = own;
@@ -250,6 +251,11 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
          */
         public void setBeforePin(Runnable code) {
             beforePin = code;
+        }
+
+        /** Sets code that runs before each command, and may let simulated time pass. */
+        public void setBeforeApply(Runnable code) {
+            beforeApply = code;
         }
 
         /** Returns the application's own state machine, without any wrapper. */
@@ -273,6 +279,7 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
         }
 
         private R note(C command, Supplier<R> application) {
+            beforeApply.run();
             long before = fingerprint(commands.encode(command));
             try {
                 R result = application.get();

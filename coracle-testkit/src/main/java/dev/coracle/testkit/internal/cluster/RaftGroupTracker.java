@@ -190,6 +190,7 @@ public abstract class RaftGroupTracker<C, R extends @Nullable Object> {
         StateMachineChecker<C, R>.CheckedMachine machine =
                 machineChecker.watch("member " + host, own, diskMachines == null ? adapt(state.host, own) : own);
         machine.setBeforePin(process::beforePin);
+        machine.setBeforeApply(process::beforeApply);
         state.machine = machine;
         state.starts++;
         return diskMachines == null ? machine : diskMachines.observe(process, machine);

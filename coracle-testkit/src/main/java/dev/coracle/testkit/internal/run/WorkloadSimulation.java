@@ -87,6 +87,7 @@ public final class WorkloadSimulation<C, R extends @Nullable Object, S extends S
                 new SimulatedClients.Settings(random.nextBoolean(), random.nextBoolean(), timeout, 1);
         int segmentBytes = 8_192 << random.nextInt(4);
         long pendingBytes = random.nextInt(4) == 0 ? 8_192 << random.nextInt(4) : 64 << 20;
+        SplittableRandom priorities = new SplittableRandom(seed);
         SplittableRandom applicationRandom = random.split();
         processes = new SimulationEnvironment(random.nextLong());
         CommandOutcomeChecker ledger = new CommandOutcomeChecker(processes::violated);
@@ -99,6 +100,7 @@ public final class WorkloadSimulation<C, R extends @Nullable Object, S extends S
                 application.results(),
                 host -> application.newMachine(host, machine -> adapt(host, machine)),
                 builder -> builder.snapshotEntries(snapshotEntries)
+                        .priority(seed % 5 == 4 ? priorities.nextInt(3) : 0)
                         .heartbeatTicks(heartbeatTicks)
                         .catchUpEntries(catchUpEntries)
                         .segmentBytes(segmentBytes)

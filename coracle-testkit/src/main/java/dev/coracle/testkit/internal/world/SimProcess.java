@@ -103,6 +103,9 @@ public final class SimProcess {
     /** The state machine's thread if that thread is now blocked in {@link #hang}; otherwise null. */
     private @Nullable Coroutine hanging;
 
+    /** The applier that is running now, if its commands take simulated time. */
+    private @Nullable AgentTurns slowApplier;
+
     /** The type codes of the RPCs that this process has received since {@link #allowHarm} was last called. */
     private final BitSet calls = new BitSet();
 
@@ -182,7 +185,7 @@ public final class SimProcess {
     Runnable startAgent(Agent agent, String group, Clock clock, long restNanos, Consumer<Throwable> onError) {
         AgentTurns turns = new AgentTurns(agent, group, clock, restNanos, onError);
         turns.keepsTimer = true;
-        return () -> turns.stopped = true;
+        return turns::stop;
     }
 
     /**
@@ -236,6 +239,13 @@ public final class SimProcess {
             pinCode.run();
         } else if (host.applicationThrows() && random.nextInt(3) == 0) {
             throw new SimulatedBugError();
+        }
+    }
+
+    /** Blocks for the {@linkplain SimulatedMachine#setCommandTime time that a command takes}. */
+    public void beforeApply() {
+        if (slowApplier != null) {
+            slowApplier.spendCommandTime();
         }
     }
 
@@ -390,6 +400,9 @@ public final class SimProcess {
         private long plan;
         private boolean stopped;
 
+        /** This applier's thread while it is in the middle of a slow command. */
+        private @Nullable Coroutine inCommand;
+
         /**
          * Whether this background task keeps its pending idle timer when it runs, instead of scheduling a new one. That
          * saves one simulation event per run, which matters for the busy tasks of a multi-group host.
@@ -431,7 +444,7 @@ public final class SimProcess {
 
         private void turn() {
             plannedNanos = Long.MAX_VALUE;
-            if (stopped) {
+            if (stopped || inCommand != null) {
                 return;
             }
             if (host.isStuck(agent.name(), group)) {
@@ -439,10 +452,43 @@ public final class SimProcess {
                 return;
             }
             boolean isApplier = agent.name().equals("apply");
-            if (!isApplier || pinCode == null || !group.equals(harmedGroup)) {
+            if (isApplier && host.commandNanos(group) > 0) {
+                var unused = new Coroutine(this::workSlowly, wake -> {});
+            } else if (!isApplier || pinCode == null || !group.equals(harmedGroup)) {
                 work(isApplier);
             } else if (hanging == null) {
                 var unused = new Coroutine(() -> work(true), wake -> {});
+            }
+        }
+
+        private void workSlowly() {
+            Runnable stop = this::stop;
+            atEnd.add(stop);
+            slowApplier = this;
+            work(true);
+            slowApplier = null;
+            atEnd.remove(stop);
+        }
+
+        private void spendCommandTime() {
+            long nanos = host.commandNanos(group);
+            if (nanos > 0 && !stopped) {
+                Coroutine thread = Objects.requireNonNull(Coroutine.current());
+                inCommand = thread;
+                applying = null;
+                slowApplier = null;
+                after(nanos, thread::resume);
+                thread.pause();
+                inCommand = null;
+                applying = group;
+                slowApplier = this;
+            }
+        }
+
+        private void stop() {
+            stopped = true;
+            if (inCommand != null) {
+                inCommand.resume();
             }
         }
 
@@ -495,7 +541,7 @@ public final class SimProcess {
             return () -> {
                 endHarm();
                 running.close();
-                agents.forEach(turns -> turns.stopped = true);
+                agents.forEach(AgentTurns::stop);
                 for (int i = 0; i < 2; i++) {
                     running.agents().forEach(agent -> agent.doWork(clock.nanoTime()));
                 }

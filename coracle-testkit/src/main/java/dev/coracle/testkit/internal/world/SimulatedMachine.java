@@ -52,6 +52,9 @@ public final class SimulatedMachine {
      */
     private long slowMachineNanos;
 
+    /** The simulated time that the state machine needs for each command. */
+    private long commandNanos;
+
     /** Whether this machine simulates an overloaded CPU for the Raft groups that run on it. */
     private boolean overloaded;
 
@@ -239,6 +242,18 @@ public final class SimulatedMachine {
     }
 
     /**
+     * Makes each command take {@code nanos}, so that a replay or a burst of commands leaves the state machine behind.
+     * A value of 0 ends the delays.
+     */
+    public void setCommandTime(long nanos) {
+        commandNanos = nanos;
+    }
+
+    long commandNanos(String group) {
+        return isFaulty(group) ? commandNanos : 0;
+    }
+
+    /**
      * Simulates slow snapshots: the thread that writes snapshots will wait an extra random time of up to {@code nanos}
      * before each piece of work. A value of 0 ends the extra delays.
      */
@@ -340,6 +355,7 @@ public final class SimulatedMachine {
     public void recover() {
         slowDiskNanos = 0;
         slowMachineNanos = 0;
+        commandNanos = 0;
         slowSnapshotNanos = 0;
         hangDisk(0);
         hangMachine(0);

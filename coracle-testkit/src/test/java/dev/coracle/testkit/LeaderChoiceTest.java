@@ -1,0 +1,255 @@
+package dev.coracle.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.Codec;
+import dev.coracle.testkit.internal.base.SimulationTimeouts;
+import dev.coracle.testkit.internal.cluster.MultiGroupCluster;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Elections and handovers prefer a member that is healthy, running and caught up. Host 0 leads first. */
+@Tag("slow")
+class LeaderChoiceTest {
+    private static final long FOREVER = Duration.ofHours(1).toNanos();
+
+    private SlowCluster cluster;
+
+    @AfterEach
+    void close() {
+        if (cluster != null) {
+            cluster.close();
+        }
+    }
+
+    private void start(int size, boolean onHosts) {
+        cluster = new SlowCluster(1, size, onHosts, host -> 0);
+    }
+
+    private void startWithReplay(int replaying, boolean onHosts) {
+        start(3, onHosts);
+        cluster.commit(50);
+        cluster.replay(replaying);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "kill,1,false",
+        "kill,2,false",
+        "kill,1,true",
+        "kill,2,true",
+        "crash,1,false",
+        "crash,2,false",
+        "close,1,false",
+        "close,2,false",
+        "close,1,true",
+        "close,2,true",
+        "hang,1,false",
+        "hang,2,false",
+        "hang,1,true",
+        "disk,1,false",
+        "disk,2,false"
+    })
+    void theCaughtUpMemberIsTheDirectSuccessor(String event, int replaying, boolean onHosts) {
+        startWithReplay(replaying, onHosts);
+        int elections = cluster.group.elections();
+        switch (event) {
+            case "kill" -> cluster.processes.kill(0);
+            case "crash" -> cluster.processes.crash(0);
+            case "close" -> cluster.deployment.close(0);
+            default -> {
+                if (event.equals("hang")) {
+                    cluster.processes.host(0).hangMachine(FOREVER);
+                } else {
+                    cluster.processes.host(0).hangDisk(FOREVER);
+                }
+                var unused = cluster.write(0);
+            }
+        }
+        assertThat(cluster.within(5, () -> cluster.leader() > 0)).isTrue();
+        assertThat(cluster.leader()).isEqualTo(3 - replaying);
+        assertThat(cluster.group.elections()).isEqualTo(elections + 1);
+    }
+
+    @Test
+    void beingCaughtUpOutranksAPriority() {
+        cluster = new SlowCluster(1, 3, false, host -> host == 1 ? 1_000 : 0);
+        cluster.slowDown(1);
+        cluster.commit(50);
+        cluster.processes.kill(0);
+        assertThat(cluster.within(5, () -> cluster.leader() > 0)).isTrue();
+        assertThat(cluster.leader()).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aMemberThatWinsWithItsLongerLogHandsOverAndStrandsNoWrite(boolean onHosts) {
+        startWithReplay(1, onHosts);
+        int elections = cluster.group.elections();
+        cluster.cut(0, 2);
+        cluster.write(0).join();
+        cluster.processes.kill(0);
+        assertThat(cluster.within(5, () -> cluster.leader() == 1)).isTrue();
+
+        assertThat(cluster.writesWithin(2, 2)).isTrue();
+        cluster.run(10);
+        assertThat(cluster.leader()).isEqualTo(2);
+        assertThat(cluster.group.elections()).isEqualTo(elections + 2);
+    }
+
+    @Test
+    void aClusterInWhichAllReplayElectsAsUsualAndWritesRightAfterTheReplay() {
+        start(3, false);
+        cluster.commit(8);
+        int elections = cluster.group.elections();
+        cluster.hosts.forEach(cluster.processes::kill);
+        cluster.hosts.forEach(cluster::slowDown);
+        cluster.hosts.forEach(cluster::start);
+
+        assertThat(cluster.within(2, () -> cluster.leader() >= 0)).isTrue();
+        assertThat(cluster.writesWithin(9, 0)).isTrue();
+        assertThat(cluster.group.elections()).isEqualTo(elections + 1);
+    }
+
+    @Test
+    void theTargetOfAnExplicitTransferStaysWhileItIsBehind() {
+        startWithReplay(1, false);
+        cluster.member(0).transferLeadership(cluster.member(1).id()).join();
+        cluster.run(20);
+        assertThat(cluster.leader()).isEqualTo(1);
+    }
+
+    @Test
+    void anElectedLeaderThatFallsBehindLaterStays() {
+        start(3, false);
+        cluster.processes.kill(0);
+        assertThat(cluster.within(5, () -> cluster.leader() > 0)).isTrue();
+        int leader = cluster.leader();
+        cluster.slowDown(leader);
+        cluster.commit(50);
+        cluster.run(20);
+        assertThat(cluster.leader()).isEqualTo(leader);
+    }
+
+    @Test
+    void aLeavingLeaderWaitsForASuitableVoter() {
+        start(5, false);
+        cluster.commit(50);
+        cluster.replay(1);
+        List.of(2, 3, 4)
+                .forEach(host ->
+                        cluster.member(host).setApplicationRunning(false).join());
+        var unused = cluster.member(0).leave();
+        assertThat(cluster.within(4, () -> cluster.leader() != 0)).isFalse();
+
+        cluster.member(3).setApplicationRunning(true).join();
+        assertThat(cluster.within(4, () -> cluster.leader() > 0)).isTrue();
+        assertThat(cluster.leader()).isEqualTo(3);
+    }
+
+    @Test
+    void aClosingLeaderSettlesForAVoterThatIsBehind() {
+        startWithReplay(1, false);
+        cluster.replay(2);
+        cluster.deployment.close(0);
+        assertThat(cluster.within(1, () -> cluster.leader() > 0)).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void unansweredProbesDoNotProlongAClose(boolean onHosts) {
+        start(3, onHosts);
+        List.of(1, 2).forEach(cluster.processes::crash);
+        cluster.deployment.close(0);
+        cluster.processes.run(SimulatedCluster.TICK.multipliedBy(12));
+        assertThat(cluster.processes.isUp(0)).isFalse();
+    }
+
+    @Test
+    void balancingSkipsAReplicaThatIsBehind() {
+        start(3, true);
+        MultiGroupCluster hosts = (MultiGroupCluster) cluster.deployment;
+        hosts.host(0).balanceLeaders().join();
+        int preferred = cluster.leader();
+        int other = (preferred + 1) % 3;
+        cluster.member(other).transferLeadership(cluster.member(other).id()).join();
+        cluster.commit(30);
+        cluster.replay(preferred);
+
+        hosts.host(other).balanceLeaders().join();
+        assertThat(cluster.within(15, () -> cluster.leader() == preferred)).isFalse();
+        assertThat(cluster.within(60, () -> cluster.leader() == preferred)).isTrue();
+    }
+
+    @Test
+    void aPriorityCannotBlockAnElection() {
+        cluster = new SlowCluster(1, 5, false, host -> host == 3 ? 1 : 0);
+        cluster.processes.kill(0);
+        cluster.processes.kill(1);
+        cluster.cut(3, 4);
+        assertThat(cluster.within(8, () -> cluster.leader() == 2)).isTrue();
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @ValueSource(ints = {1, 2, 3, 4})
+    void aPriorityDecidesEveryOrdinaryElection(int seed) {
+        cluster = new SlowCluster(seed, 3, false, host -> host == 2 ? 1 : 0);
+        for (int round = 0; round < 2; round++) {
+            cluster.processes.crash(0);
+            assertThat(cluster.within(5, () -> cluster.leader() > 0)).isTrue();
+            assertThat(cluster.leader()).isEqualTo(2);
+            cluster.start(0);
+            cluster.run(5);
+            cluster.member(0).transferLeadership(cluster.member(0).id()).join();
+            cluster.run(1);
+        }
+    }
+
+    @Test
+    void aHandoverThatLeavesNoLeaderIsNotRepeatedQuickly() {
+        start(5, false);
+        for (int one = 1; one < 5; one++) {
+            for (int other = 1; other < one; other++) {
+                cluster.cut(one, other);
+            }
+        }
+        long term = cluster.term(0);
+        var unused = cluster.member(0).setApplicationRunning(false);
+        cluster.run(100);
+        assertThat(cluster.term(0) - term).isBetween(2L, 10L);
+    }
+
+    @Test
+    void aWrongClockAndAStartingApplicationDoNotAlternate() {
+        try (var timers = new SimulatedCluster<String, Long>(1, Reminders::new, Codec.utf8(), Codec.int64(), b -> b)) {
+            IntStream.range(0, 3).forEach(host -> timers.addHost());
+            IntStream.range(0, 3).forEach(host -> timers.startFirst(host, 3));
+            timers.run(Duration.ofSeconds(1));
+            timers.member(0).transferLeadership(timers.member(0).id()).join();
+            List.of(1, 2)
+                    .forEach(host ->
+                            timers.member(host).setApplicationRunning(false).join());
+            int elections = timers.elections();
+
+            timers.internals()
+                    .processes()
+                    .host(0)
+                    .setCalendar(Duration.ofDays(365).toMillis());
+            timers.member(0).propose("now").join();
+            timers.run(Duration.ofNanos(50 * SimulationTimeouts.ELECTION_NANOS));
+            assertThat(timers.elections()).isEqualTo(elections);
+
+            timers.member(2).setApplicationRunning(true).join();
+            timers.run(Duration.ofNanos(150 * SimulationTimeouts.ELECTION_NANOS));
+            assertThat(timers.leader()).isEqualTo(2);
+            assertThat(timers.elections()).isEqualTo(elections + 1);
+        }
+    }
+}
