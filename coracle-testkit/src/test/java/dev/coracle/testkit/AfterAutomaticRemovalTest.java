@@ -240,6 +240,7 @@ class AfterAutomaticRemovalTest {
                     || (machines.containsKey(0) && machines.get(0).stopped().isDone()));
 
             world.kill(0);
+            world.run(WAIT.dividedBy(2));
             settings.get(0).clusterName = "other";
             restartEmpty(0);
             world.run(WAIT);
