@@ -19,6 +19,7 @@ import dev.coracle.entities.schemas.SchemaRevisionTest.Second;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -79,6 +80,21 @@ class MissingRevisionTest {
         record Put(Account value) implements Request, Store<Account> {}
 
         EntityType<Account> BARE = EntityType.of("accounts", Account.class, Request.class);
+    }
+
+    record Fee(long cents) {}
+
+    interface WithFee {
+        record Account(Money price, Fee fee) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        static EntityType<Account> type() {
+            return EntityType.of("accounts", Account.class, Request.class)
+                    .migrate(Price.class, Money.class, old -> new Money(old.euros() * 100L));
+        }
     }
 
     interface Unpriced {
@@ -211,11 +227,35 @@ class MissingRevisionTest {
     }
 
     @Test
-    void aFileOfAnEarlierReleaseDoesNotListItsDeployedFunctions() throws IOException {
+    void aDeployedFunctionStaysDeployedIfAnotherClassBecomesItsResult() {
+        checkSchema(WithFee.type());
+        var account = new WithFee.Account(new Money(500), new Fee(30));
+        shard.deploy(WithFee.type()).of("a").call(new WithFee.Put(account)).join();
+        checkSchema(Unified.type());
+        assertThat(shard.deploy(Unified.type()).of("a").find().join())
+                .contains(new Unified.Account(new Money(500), new Money(30)));
+    }
+
+    @Test
+    void aDeployedFunctionCountsAsNewUntilValuesHaveTags() {
+        shard.level = 8;
+        shard.deploy(Unified.type());
+        shard.deploy(Unified.type());
+        assertThat(shard.tryDeploy(Unified.type().tables(LATER))).contains("does not start", "has no revision");
+        shard.level = 9;
+        shard.deploy(Unified.type());
+        assertThat(shard.tryDeploy(Unified.type().tables(LATER))).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"\n", "\r\n"})
+    void aFileOfAnEarlierReleaseDoesNotListItsDeployedFunctions(String lineEnd) throws IOException {
         checkSchema(Cents.BARE);
         assertThatThrownBy(() -> checkSchema(Cents.TYPE)).hasMessageContaining("has no revision");
         Path file = folder.resolve("accounts.schema");
-        Files.writeString(file, Files.readString(file).replace("file. Commit it.", "file; commit it."));
+        List<String> lines = new ArrayList<>(Files.readAllLines(file));
+        lines.set(0, "# The stored schemas of an entity type. TestEntities.checkSchema updates this file; commit it.");
+        Files.writeString(file, String.join(lineEnd, lines) + lineEnd);
         checkSchema(Cents.TYPE);
         checkSchema(Cents.TYPE.tables(LATER));
     }

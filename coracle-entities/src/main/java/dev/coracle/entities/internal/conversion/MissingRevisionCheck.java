@@ -10,6 +10,7 @@ import java.util.Set;
 /** Finds the functions between records or enums that are new to the written schemas, and have no revision. */
 public final class MissingRevisionCheck {
     private final Set<ValueMigration> applied = new HashSet<>();
+    private final Set<ValueMigration> deployed = new HashSet<>();
     private final Map<ValueMigration, SchemaTypeNode> skipped = new LinkedHashMap<>();
 
     public MissingRevisionCheck add(SchemaToSchemaValueConverter conversion) {
@@ -17,14 +18,18 @@ public final class MissingRevisionCheck {
             applied.addAll(type.functions());
             SchemaTypeNode start = type.route().input();
             // A function that leads to an exact copy of the written type is meant for older values.
-            if (type.functions().isEmpty() || !type.from().isDescribedBy(start, type.to())) {
-                conversion.migrations.stream()
-                        .filter(function -> function.lacksRevision() && function.produces(start))
-                        .filter(function -> timesListed(function, start) > timesListed(function, type.from()))
-                        .forEach(function -> skipped.putIfAbsent(function, type.from()));
+            boolean maySkip = type.functions().isEmpty() || !type.from().isDescribedBy(start, type.to());
+            for (ValueMigration function : conversion.migrations) {
+                if (function.lacksRevision() && function.produces(start)) {
+                    if (timesListed(function, type.from()) >= timesListed(function, start)) {
+                        deployed.add(function);
+                    } else if (maySkip) {
+                        skipped.putIfAbsent(function, type.from());
+                    }
+                }
             }
         }
-        skipped.keySet().removeAll(applied);
+        skipped.keySet().removeIf(function -> applied.contains(function) || deployed.contains(function));
         return this;
     }
 

@@ -2,7 +2,6 @@ package dev.coracle.entities.internal.schema;
 
 import dev.coracle.Codec;
 import dev.coracle.effects.SchemaRecordingStateMachine.SchemaStore;
-import dev.coracle.entities.Entities;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.SchemaHistory;
 import java.util.ArrayList;
@@ -11,8 +10,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The history of an entity type in a host's data directory: the application versions that have run, and the schemas of
@@ -20,7 +17,6 @@ import org.slf4j.LoggerFactory;
  * would count as an allowed rollback after a restart.
  */
 record DataDirectorySchemaHistory(SchemaVersion own, SchemaStore store) {
-    private static final Logger LOG = LoggerFactory.getLogger(Entities.class);
     private static final Codec<Content> CODEC = Codec.records(Content.class);
 
     /**
@@ -163,10 +159,7 @@ record DataDirectorySchemaHistory(SchemaVersion own, SchemaStore store) {
     }
 
     void warnUnreadable(String file, RuntimeException cause) {
-        String text = "the " + file + " file of \"" + own.typeName + "\" in the data directory is unreadable, and is"
-                + " ignored: " + cause.getMessage();
-        if (own.isNew(text)) {
-            LOG.warn(text);
-        }
+        own.warnOnce("the " + file + " file of \"" + own.typeName + "\" in the data directory is unreadable, and is"
+                + " ignored: " + cause.getMessage());
     }
 }

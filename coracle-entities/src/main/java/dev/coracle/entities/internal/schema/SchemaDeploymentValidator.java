@@ -144,8 +144,8 @@ public final class SchemaDeploymentValidator {
         if (sentences.isEmpty()) {
             if (!isRollback) {
                 skipped.forEach(own::warnOfMisreading);
-                check.assumedRenames().forEach(text -> warn(subject + text));
-                check.outdatedBackups().forEach(text -> warn(subject + text));
+                check.assumedRenames().forEach(text -> own.warnOnce(subject + text));
+                check.outdatedBackups().forEach(text -> own.warnOnce(subject + text));
             }
             return "";
         }
@@ -156,18 +156,12 @@ public final class SchemaDeploymentValidator {
                         + " you rolled back to, which retires the undone release's schemas. If this error persists: ";
         String text = subject + advice + String.join(". ", sentences);
         if (isAccepted()) {
-            warn("acceptCodecShape accepts that " + text);
+            own.warnOnce("acceptCodecShape accepts that " + text);
             return "";
         }
         return directory == null || (undeclared.isEmpty() && topics.isEmpty())
                 ? text
                 : text + ". If no stored value or message is affected, you can instead "
                         + directory.store().acceptAdvice();
-    }
-
-    private void warn(String text) {
-        if (own.isNew(text)) {
-            LOG.warn(text);
-        }
     }
 }

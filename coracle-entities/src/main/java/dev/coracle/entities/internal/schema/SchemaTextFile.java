@@ -26,8 +26,13 @@ import java.util.regex.Pattern;
  * levels up. {@link SchemaFileHistory} appends the earlier schemas, the declarations and the revisions.
  */
 public final class SchemaTextFile {
-    private static final String HEADER =
-            "# The stored schemas of an entity type. TestEntities.checkSchema updates this file. Commit it.\n";
+    private static final String HEADER = "# The stored schemas and declarations of an entity type."
+            + " TestEntities.checkSchema updates this file; commit it.\n";
+
+    /** A file with this header may be from release ead0210e, which did not record the deployed declarations. */
+    private static final String FORMER_HEADER =
+            "# The stored schemas of an entity type. TestEntities.checkSchema updates this file; commit it.\n";
+
     private static final Pattern LINE =
             Pattern.compile("((?:  )*)([^\\s:][^:]*)?(?:: (?:\\^([1-9]\\d{0,3})|(\\S+)(?: (\\S+))?))?");
     private static final int MAX_DEPTH = 200;
@@ -45,9 +50,8 @@ public final class SchemaTextFile {
             byte[] bytes = Files.readAllBytes(file);
             // The byte order mark of UTF-16 consists of the bytes 0xFE and 0xFF.
             stored = new String(bytes, bytes.length > 1 && (bytes[0] | 1) == -1 ? UTF_16 : UTF_8).replace("\uFEFF", "");
-            // The plain text has no declarations. If it describes this version, use the version's own schemas instead.
-            // Only a file with the former header may omit declarations that were deployed.
-            String former = print(version).replace("file. Commit it.", "file; commit it.");
+            // If the file describes this version, use the version's own schemas instead of the plain text.
+            String former = print(version).replace(HEADER, FORMER_HEADER);
             String current = print(version) + SchemaFileHistory.print(recorded.withOwnVersion(true));
             if (!List.of(former.lines().toList(), current.lines().toList())
                     .contains(stored.lines().toList())) {

@@ -271,9 +271,12 @@ public final class SchemaVersion {
     }
 
     void warnOfMisreading(String cause) {
-        if (isNew(cause)) {
-            LoggerFactory.getLogger(Entities.class)
-                    .warn("the entity type \"{}\" may misread values. {}", typeName, cause);
+        warnOnce("the entity type \"" + typeName + "\" may misread values. " + cause);
+    }
+
+    void warnOnce(String text) {
+        if (isNew(text)) {
+            LoggerFactory.getLogger(Entities.class).warn(text);
         }
     }
 
