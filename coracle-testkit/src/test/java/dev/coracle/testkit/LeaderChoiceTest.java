@@ -223,7 +223,7 @@ class LeaderChoiceTest {
         long term = cluster.term(0);
         var unused = cluster.member(0).setApplicationRunning(false);
         cluster.run(100);
-        assertThat(cluster.term(0) - term).isBetween(2L, 10L);
+        assertThat(cluster.term(0) - term).isBetween(2L, 6L);
     }
 
     @Test

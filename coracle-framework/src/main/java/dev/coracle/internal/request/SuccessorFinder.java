@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
  * Thread-safe.
  */
 public final class SuccessorFinder {
-    private static final int MIN_BACKOFF_TIMEOUTS = 4;
+    private static final int MIN_BACKOFF_TIMEOUTS = 8;
     private static final int MAX_BACKOFF_TIMEOUTS = 64;
 
     private final MemberTiming timing;
@@ -81,7 +81,7 @@ public final class SuccessorFinder {
         } else {
             failed.add(chosen);
             chosen = RawNode.NONE;
-            backoffTimeouts = Math.max(MIN_BACKOFF_TIMEOUTS, Math.min(2 * backoffTimeouts, MAX_BACKOFF_TIMEOUTS));
+            backoffTimeouts = Math.max(MIN_BACKOFF_TIMEOUTS, Math.min(4 * backoffTimeouts, MAX_BACKOFF_TIMEOUTS));
             backoffStartNanos = timing.nanoTime();
         }
     }
