@@ -25,14 +25,14 @@ import org.jspecify.annotations.Nullable;
  * finishes some scans and has little work left when the searches stop.
  */
 public final class ScanQueue {
-    static final int MAX_ACTIVE = 8;
+    private static final int MAX_ACTIVE = 8;
     static final int MAX_STEPS = 256;
 
     /** The shard is overloaded if a scan has waited this long to become active. It is below the default timeout. */
     private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(4);
 
     /** The capacity of the queue during an overload. */
-    static final int OVERLOADED_STEPS = 2;
+    private static final int OVERLOADED_STEPS = 2;
 
     /** An overload ends after this time without a refusal. A client retries a late refusal within it. */
     private static final long CALM_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
@@ -43,14 +43,23 @@ public final class ScanQueue {
     /** Pauses are shortened so that each active scan runs within this time, even if very many replicas scan. */
     private static final long MAX_ROUND_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    /** Short steps run back to back for this long, because each return to the applier has its own delay. */
-    private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    /** Steps run back to back for this long, because each return to the applier has its own delay. */
+    private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     /** A slice counts as at most this long, so that a pause of the JVM does not make the waiting scans time out. */
     private static final long MAX_WORK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** Commands count as running for this long after a batch. */
+    /** Commands count as running for this long after a batch, and scans after a slice. */
     private static final long BUSY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** For this long, a burst of short scans runs as if there were no commands, so that none is refused. */
+    private static final long BURST_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    /** A burst queues more than this many steps within a second after a quiet second. */
+    private static final int MIN_BURST_STEPS = 32;
+
+    /** In a burst, each scan that reaches the end of the shard earns this many slices at the higher rate. */
+    private static final int SHORT_SCAN_SLICES = 4;
 
     private record Step(
             FieldSearch search,
@@ -79,6 +88,10 @@ public final class ScanQueue {
     private long lastRefusalNanos;
     private long busyUntilNanos;
     private long seenBatches;
+    private long lastSliceNanos;
+    private long quietUntilNanos;
+    private long burstEndNanos;
+    private long burstSlices;
 
     /**
      * Creates an empty queue.
@@ -98,6 +111,8 @@ public final class ScanQueue {
         this.advice = advice;
         overloadEndNanos = environment.nanoTime();
         busyUntilNanos = overloadEndNanos;
+        burstEndNanos = overloadEndNanos;
+        lastSliceNanos = overloadEndNanos - BUSY_NANOS;
     }
 
     /** Runs, queues or refuses a step. Must be called on the applier thread. */
@@ -110,6 +125,12 @@ public final class ScanQueue {
             EntityReadCounters.QUEUED_SCANS.increment();
             starts = !isRunning;
             isRunning = true;
+            if (starts && nowNanos - lastSliceNanos >= BUSY_NANOS) {
+                quietUntilNanos = nowNanos;
+                burstSlices = 0;
+            } else if (steps.size() > MIN_BURST_STEPS && nowNanos - quietUntilNanos < BUSY_NANOS) {
+                burstEndNanos = quietUntilNanos + BURST_NANOS;
+            }
         }
         if (nowNanos - lastRefusalNanos >= CALM_NANOS) {
             overloadEndNanos = nowNanos;
@@ -124,6 +145,7 @@ public final class ScanQueue {
     private void runSlice() {
         budget.scanning.add(this);
         long beginNanos = environment.nanoTime();
+        lastSliceNanos = beginNanos;
         try {
             if (isOverdue(beginNanos)) {
                 overloadEndNanos = beginNanos + MAX_OVERLOAD_NANOS;
@@ -147,8 +169,11 @@ public final class ScanQueue {
         long batches = budget.batches.sum();
         busyUntilNanos = batches == seenBatches ? busyUntilNanos : nowNanos + BUSY_NANOS;
         seenBatches = batches;
+        boolean isBurst = burstEndNanos - nowNanos > 0 && burstSlices > 0;
+        burstSlices -= isBurst ? 1 : 0;
+        boolean yields = busyUntilNanos - nowNanos > 0 && !isBurst;
         return Math.min(
-                budget.pauseNanos(Math.min(MAX_WORK_NANOS, nowNanos - beginNanos), busyUntilNanos - nowNanos > 0),
+                budget.pauseNanos(Math.min(MAX_WORK_NANOS, nowNanos - beginNanos), yields),
                 MAX_ROUND_NANOS / Math.min(MAX_ACTIVE, steps.size() + 2));
     }
 
@@ -161,7 +186,13 @@ public final class ScanQueue {
         if (environment.nanoTime() - step.sinceNanos < step.timeoutNanos) {
             EntityReadCounters.SCAN_STEPS.increment();
             try {
-                step.response.complete(runner.apply(step.search));
+                ShardResponse response = runner.apply(step.search);
+                step.response.complete(response);
+                if (burstEndNanos - step.sinceNanos > 0
+                        && response.problem() == null
+                        && FieldSearch.Candidates.CODEC.decode(response.value()).next() == null) {
+                    burstSlices += SHORT_SCAN_SLICES;
+                }
             } catch (RuntimeException | Error e) {
                 step.response.completeExceptionally(e);
             }

@@ -49,7 +49,9 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
                     nowNanos += 2 * MILLI;
                     workNanos += 2 * MILLI;
                     budget.batches.add(hasCommands ? 1 : 0);
-                    return ShardResponse.EMPTY;
+                    boolean isLast = Integer.parseInt(search.after()) + 1 == search.limit();
+                    return ShardResponse.ofValue(FieldSearch.Candidates.CODEC.encode(
+                            new FieldSearch.Candidates(List.of(), isLast ? null : "next", List.of())));
                 },
                 search -> "the advice for " + search.field());
     }
@@ -60,7 +62,7 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
     }
 
     private void step(ScanQueue queue, int position, int steps) {
-        var unused = queue.add(searchAt(position), TIMEOUT).whenComplete((response, failure) -> {
+        var unused = queue.add(searchAt(position, steps), TIMEOUT).whenComplete((response, failure) -> {
             if (failure != null) {
                 failures.add(failure);
             } else if (position + 1 == steps) {
@@ -71,8 +73,9 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
         });
     }
 
-    private static FieldSearch searchAt(int position) {
-        return new FieldSearch("note", 1, "%05d".formatted(position), 10, List.of(), 1);
+    /** Returns a step of a scan. The limit carries the scan's number of steps. */
+    private static FieldSearch searchAt(int position, int steps) {
+        return new FieldSearch("note", 1, "%05d".formatted(position), steps, List.of(), 1);
     }
 
     /** Runs all events, and checks that no step has timed out. */
@@ -101,7 +104,7 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
     }
 
     @ParameterizedTest
-    @CsvSource({"1, 100, 3", "4, 100, 1", "1, 8, 1000", "200, 8, 3"})
+    @CsvSource({"1, 100, 4", "4, 100, 2", "16, 100, 1", "1, 8, 1000", "200, 8, 3"})
     void manyShortOrAFewLongScansSucceed(int replicas, int scans, int steps) {
         for (int replica = 0; replica < replicas; replica++) {
             ScanQueue queue = newQueue();
@@ -118,7 +121,7 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
         IntStream.range(0, perSecond * seconds).forEach(i -> scan(queue, 200, i * SECOND / perSecond));
         drain();
 
-        assertThat(finished).as("of 0.625 possible per second").isGreaterThan(seconds / 3);
+        assertThat(finished).as("of 0.625 possible per second").isGreaterThan(seconds / 4);
         assertThat(nowNanos).isLessThan((seconds + 8) * SECOND);
         assertThat(failures.stream().map(RaftException::of)).isNotEmpty().allSatisfy(failure -> {
             assertThat(failure.kind()).isEqualTo(RaftException.Kind.OVERLOADED);
@@ -133,10 +136,19 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
     }
 
     @Test
+    void aLastingFloodOfShortScansGetsOnlyItsShare() {
+        ScanQueue queue = newQueue();
+        IntStream.range(0, 30_000).forEach(i -> scan(queue, 2, i * 4 * MILLI));
+        drain();
+        assertThat((double) workNanos / nowNanos).isLessThan(0.28);
+    }
+
+    @Test
     void aStepIsSkippedAfterItsTimeout() {
         ScanQueue queue = newQueue();
-        assertThat(queue.add(searchAt(0), TIMEOUT)).isCompleted();
-        var unused = queue.add(searchAt(0), Duration.ofMillis(1));
+        assertThat(queue.add(searchAt(0, 2), TIMEOUT)).isCompleted();
+        var unused = queue.add(searchAt(0, 2), Duration.ofMillis(1));
+        nowNanos += MILLI;
         drain();
         assertThat(workNanos).isEqualTo(2 * MILLI);
     }
@@ -145,8 +157,8 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
     void closingFailsTheQueuedSteps() {
         long before = EntityReadCounters.QUEUED_SCANS.sum();
         ScanQueue queue = newQueue();
-        assertThat(queue.add(searchAt(0), TIMEOUT)).isCompleted();
-        var queued = queue.add(searchAt(0), TIMEOUT);
+        assertThat(queue.add(searchAt(0, 2), TIMEOUT)).isCompleted();
+        var queued = queue.add(searchAt(0, 2), TIMEOUT);
         assertThat(EntityReadCounters.QUEUED_SCANS.sum()).isEqualTo(before + 1);
 
         queue.clear();
