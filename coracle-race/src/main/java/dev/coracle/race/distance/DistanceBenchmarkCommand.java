@@ -5,19 +5,19 @@ import static dev.coracle.race.BenchmarkReportPrinter.format;
 import dev.coracle.benchmarks.MachineDescription;
 import dev.coracle.race.BenchmarkProcessManager;
 import dev.coracle.race.BenchmarkReportPrinter;
+import dev.coracle.race.BenchmarkSample;
 import dev.coracle.race.CommonBenchmarkOptions;
+import dev.coracle.race.LoadProfile;
 import dev.coracle.race.MarkdownTable;
+import dev.coracle.race.MeasuringLoadGenerator;
 import dev.coracle.race.MedianAndRange;
 import dev.coracle.race.distance.DistantCluster.Load;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Random;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -108,20 +108,12 @@ public final class DistanceBenchmarkCommand implements Callable<Integer> {
         }
     }
 
-    /** Sends requests as a Poisson process, and measures each from its scheduled start. */
-    private double medianMillis(DistantCluster cluster, Load load, Duration duration) {
-        Random random = new Random(1);
-        List<CompletableFuture<Double>> millis = new ArrayList<>();
-        long due = System.nanoTime();
-        for (long end = due + duration.toNanos();
-                due - end < 0;
-                due += (long) (random.nextExponential() * 1e9 / rate)) {
-            SlowSyncDisk.parkUntil(due);
-            long begin = due;
-            millis.add(cluster.send(load).thenApply(result -> (System.nanoTime() - begin) / 1e6));
+    private double medianMillis(DistantCluster cluster, Load load, Duration duration) throws InterruptedException {
+        BenchmarkSample sample = new MeasuringLoadGenerator(() -> cluster.send(load))
+                .measure(LoadProfile.random(rate), duration.toMillis());
+        if (sample.failed() > 0) {
+            throw new IllegalStateException(load.name() + ": " + sample.failed() + " requests failed; lower --rate");
         }
-        return MedianAndRange.of(
-                        millis.stream().mapToDouble(CompletableFuture::join).toArray())
-                .median();
+        return sample.p50Millis();
     }
 }

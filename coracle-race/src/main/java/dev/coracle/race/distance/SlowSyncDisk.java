@@ -31,7 +31,7 @@ final class SlowSyncDisk {
                 }));
     }
 
-    static void parkUntil(long nanos) {
+    private static void parkUntil(long nanos) {
         for (long left; (left = nanos - System.nanoTime()) > 0; ) {
             LockSupport.parkNanos(left);
         }
