@@ -8,9 +8,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.coracle.ValueStateMachine.Next;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.command.ProposeTask;
+import dev.coracle.internal.command.QueryTask;
 import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.request.LeaderTaskSender;
 import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.FollowerTerm;
 import dev.coracle.internal.rpc.GroupLocations;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.transport.grpc.CallException;
@@ -235,6 +237,11 @@ class HostClientTest {
         ProposeTask<Long> command = new ProposeTask<>(EntryEnvelope.wrap(new byte[] {1}), Codec.int64());
         assertThatThrownBy(
                         LeaderTaskSender.send(kindless, 0, host.raftAddress(), command, true, PATIENCE.toNanos())::join)
+                .hasMessageContaining("Use a HostClient");
+        QueryTask<Long> query =
+                new QueryTask<>(new byte[] {1}, Codec.int64(), null, false).sentBy(new FollowerTerm(2, 1));
+        assertThatThrownBy(
+                        LeaderTaskSender.send(kindless, 0, host.raftAddress(), query, false, PATIENCE.toNanos())::join)
                 .hasMessageContaining("Use a HostClient");
 
         var member = open(Raft.builder(new Hosts.Sum(), Codec.int64(), Codec.int64())

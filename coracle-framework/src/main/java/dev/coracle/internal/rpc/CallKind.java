@@ -327,9 +327,9 @@ public enum CallKind {
         return purpose == Purpose.MEMBER_CHANGE;
     }
 
-    /** Returns whether clients use the call to access a group's state machine or its sessions. */
+    /** Returns whether the call is an application's access to a group's state machine or its sessions. */
     public boolean isClientAccessToState() {
-        return role == Role.CLIENT
+        return (role == Role.CLIENT || isQuery())
                 && (purpose == Purpose.COMMAND || purpose == Purpose.STATE_ACCESS || purpose == Purpose.CLEANUP);
     }
 

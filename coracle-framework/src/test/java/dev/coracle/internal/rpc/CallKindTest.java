@@ -35,7 +35,7 @@ class CallKindTest {
             23 SNAPSHOT administrator essential
             24 RESULT_SHAPE client
             25 LEASE_QUERY client state settled
-            26 FOLLOWER_QUERY member settled
+            26 FOLLOWER_QUERY member state settled
             40 DIGEST administrator essential
             41 TRY_PIN administrator essential
             50 VERSION member essential
