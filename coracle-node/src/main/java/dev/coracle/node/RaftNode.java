@@ -362,18 +362,6 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Performs a linearizable read like {@link #read}, for a request that another member has forwarded to this node. If
-     * this node leads in {@code term} and forms a quorum with that member, the read needs no round of heartbeats.
-     *
-     * @param follower the id of the member that has forwarded the request
-     * @param term the term in that member's {@link #view}. It must have been read after the request began and before
-     *     that member's node stopped, or else the read may be stale
-     */
-    public void forwardedRead(long follower, long term, long deadlineNanos, Reply<Long> reply) {
-        submit(new NodeRequest.ForwardedRead(follower, term, deadlineNanos, reply));
-    }
-
-    /**
      * Performs a linearizable read like {@link #read}, but uses the leader's time-based lease instead of a round of
      * heartbeats (thesis §6.4.1). This is faster, but relies on bounded clock drift. A follower forwards the request to
      * the leader.

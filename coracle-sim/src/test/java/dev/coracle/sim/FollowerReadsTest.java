@@ -5,6 +5,7 @@ import static dev.coracle.raft.ConfChangeType.ADD_NODE;
 import static dev.coracle.raft.ConfChangeType.REMOVE_NODE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.node.transport.ForwardedRead;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeTransition;
@@ -42,7 +43,7 @@ class FollowerReadsTest {
 
     private OutcomeRecordingCallback<Long> forwardedRead(long id, long sender, long senderTerm) {
         OutcomeRecordingCallback<Long> read = new OutcomeRecordingCallback<>();
-        cluster.node(id).forwardedRead(sender, senderTerm, nodes.deadline(), read);
+        cluster.node(id).read(nodes.deadline(), new ForwardedRead(sender, senderTerm, read));
         return read;
     }
 

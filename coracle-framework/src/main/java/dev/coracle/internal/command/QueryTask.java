@@ -13,6 +13,7 @@ import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.node.text.Phrase;
+import dev.coracle.node.transport.ForwardedRead;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -128,7 +129,7 @@ public record QueryTask<R extends @Nullable Object>(
         long term = local.node().view().term();
         Reply<Long> run = ReplyCallbackFactory.onDone(reply, index -> machine.run(query, term, deadlineNanos, reply));
         if (sender != null) {
-            local.node().forwardedRead(sender.follower(), sender.term(), deadlineNanos, run);
+            local.node().read(deadlineNanos, new ForwardedRead(sender.follower(), sender.term(), run));
         } else if (consistency == Consistency.LEASE) {
             local.node().leaseRead(deadlineNanos, run);
         } else {

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Attaches the local follower's term to the queries that it sends to its leader, which can then save a round of
- * heartbeats. See {@link RaftNode#forwardedRead}. Thread-safe.
+ * heartbeats. See {@link dev.coracle.node.transport.ForwardedRead}. Thread-safe.
  */
 final class FollowerTermAttacher {
     private final LeaderLocator locator;
@@ -34,11 +34,12 @@ final class FollowerTermAttacher {
             return task;
         }
         NodeView view = node.view();
+        if (view.role() != RoleName.FOLLOWER || destination.leaderOf(view.leader()) != destination.leader()) {
+            return task;
+        }
         FollowerTerm sender = new FollowerTerm(node.id(), view.term());
-        boolean follows =
-                view.role() == RoleName.FOLLOWER && destination.leaderOf(view.leader()) == destination.leader();
         // Check for a stop after reading the view. A stopped node may have been restarted and be in a later term.
-        return follows && !node.hasStopped() && !sender.equals(refused) ? query.sentBy(sender) : task;
+        return node.hasStopped() || sender.equals(refused) ? task : query.sentBy(sender);
     }
 
     /**

@@ -72,6 +72,7 @@ class RemoteRequestRouterTest {
     private long leader = 1;
     private long slowQuery;
     private RaftNode local;
+    private long localCluster = GROUP;
 
     private final class Hosts extends GroupLeaderHostLocator {
         final MonitoredPeerRegistry peers;
@@ -93,7 +94,7 @@ class RemoteRequestRouterTest {
 
         @Override
         public RaftNode localNode(long clusterId) {
-            return local;
+            return clusterId == localCluster ? local : null;
         }
 
         @Override
@@ -220,6 +221,15 @@ class RemoteRequestRouterTest {
 
         assertThat(kinds()).containsExactly(26);
         assertThat(sent.get(0).request).asHexString().endsWith("0000000000000003" + "0000000000000007" + "01");
+    }
+
+    @Test
+    void theTermOfAReplacedGroupIsNotSentToItsSuccessor() {
+        follow(1, 7);
+        localCluster = GROUP + 1;
+        query();
+
+        assertThat(kinds()).containsExactly(20);
     }
 
     @Test

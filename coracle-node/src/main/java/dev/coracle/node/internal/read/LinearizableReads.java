@@ -6,6 +6,7 @@ import dev.coracle.node.internal.base.NodeState;
 import dev.coracle.node.internal.base.RaftTickClock;
 import dev.coracle.node.internal.request.NodeRequest;
 import dev.coracle.node.internal.work.StateMachineTask;
+import dev.coracle.node.transport.ForwardedRead;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.RandomSource;
@@ -69,7 +70,8 @@ public final class LinearizableReads {
 
     /** Collects a read, which the next call of {@link #requestIndexes} starts. */
     public void add(NodeRequest.Read read) {
-        if (read instanceof NodeRequest.ForwardedRead forwarded && isConfirmedBy(forwarded.follower, forwarded.term)) {
+        ForwardedRead forwarded = read.forwarded();
+        if (forwarded != null && isConfirmedBy(forwarded.follower(), forwarded.term())) {
             turnConfirmedReads.add(read);
             return;
         }

@@ -5,6 +5,7 @@ import dev.coracle.node.NodeStatus;
 import dev.coracle.node.Reply;
 import dev.coracle.node.internal.base.NodeLogging;
 import dev.coracle.node.internal.base.NodeSettings;
+import dev.coracle.node.transport.ForwardedRead;
 import dev.coracle.raft.ConfChange;
 import dev.coracle.raft.ConfChangeV2;
 import dev.coracle.raft.ConfState;
@@ -35,7 +36,7 @@ public abstract class NodeRequest<T extends @Nullable Object> {
 
     public final long deadlineNanos;
     public final int sizeBytes;
-    private final Reply<? super T> reply;
+    final Reply<? super T> reply;
     private volatile boolean open = true;
 
     /**
@@ -242,17 +243,10 @@ public abstract class NodeRequest<T extends @Nullable Object> {
         public boolean needsLeader() {
             return linearizable;
         }
-    }
 
-    /** A linearizable read on behalf of a follower, which was in {@code term} after the read began. */
-    public static final class ForwardedRead extends Read {
-        public final long follower;
-        public final long term;
-
-        public ForwardedRead(long follower, long term, long deadlineNanos, Reply<? super Long> reply) {
-            super(true, false, deadlineNanos, reply);
-            this.follower = follower;
-            this.term = term;
+        /** Returns the ID and term of the follower that has forwarded this read, or null if there is none. */
+        public @Nullable ForwardedRead forwarded() {
+            return reply instanceof ForwardedRead forwarded ? forwarded : null;
         }
     }
 
