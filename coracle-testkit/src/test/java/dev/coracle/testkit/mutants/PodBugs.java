@@ -5,7 +5,7 @@ import java.util.List;
 
 /**
  * The bugs that are planted in the founding of a cluster by pods. The rule of each is the invariant that must find it. A second
- * cluster shows first as a second node 1.
+ * cluster shows first as a second node 1, except after the removal of the founders, where its writes are checked.
  */
 final class PodBugs {
     static final List<Mutant> ALL = List.of(
@@ -31,7 +31,7 @@ final class PodBugs {
                     ""),
             new Mutant(
                     "nobody calls the addresses of removed founders",
-                    "ONE_DIRECTORY_AN_ID",
+                    "CLUSTERS_APART",
                     "internal/process/ServerProcessComponents.java",
                     "vacantAddresses.start(timing);",
                     ""),

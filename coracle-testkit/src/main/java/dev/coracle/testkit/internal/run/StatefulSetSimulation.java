@@ -179,6 +179,17 @@ public final class StatefulSetSimulation implements SeededSimulationRun {
             }
             pods.setDown(host, false);
         }
+        // A second cluster breaks other invariants before it acknowledges a write.
+        processes.deferViolations(this::writeWhileFoundersCrash);
+        if (keptVolumes == 0) {
+            // Follow the advice of the waiting founders.
+            processes.ifUp(0, () -> processes.kill(0));
+            cluster.startJoining(0, List.of(founders), 0);
+        }
+        requireAllWrites();
+    }
+
+    private void writeWhileFoundersCrash() {
         for (int number = WRITES; number < WRITES + TEMPTATION.dividedBy(WRITE_INTERVAL); number++) {
             int founder = random.nextInt(founders);
             if (random.nextInt(15) == 0) {
@@ -186,13 +197,11 @@ public final class StatefulSetSimulation implements SeededSimulationRun {
             }
             write(number, random.nextInt(processes.hosts()));
             processes.run(WRITE_INTERVAL);
+            CommonSimulationSteps.require(
+                    Invariant.CLUSTERS_APART,
+                    writingClusters.size() <= 1,
+                    "several clusters acknowledge writes: " + writingClusters);
         }
-        if (keptVolumes == 0) {
-            // Follow the advice of the waiting founders.
-            processes.ifUp(0, () -> processes.kill(0));
-            cluster.startJoining(0, List.of(founders), 0);
-        }
-        requireAllWrites();
     }
 
     private void write(int number, int host) {
@@ -204,14 +213,10 @@ public final class StatefulSetSimulation implements SeededSimulationRun {
                             "Raft.propose/1",
                             SimulationTimeouts.REQUEST_TIMEOUT,
                             () -> raft.propose(number))
-                    .thenAccept(written -> onAcknowledged(written, raft.clusterId()));
-        }
-    }
-
-    private void onAcknowledged(int number, long clusterId) {
-        acknowledged.set(number);
-        if (writingClusters.add(clusterId) && writingClusters.size() > 1) {
-            processes.violated(Invariant.CLUSTERS_APART, "several clusters acknowledge writes: " + writingClusters);
+                    .thenAccept(written -> {
+                        acknowledged.set(written);
+                        writingClusters.add(raft.clusterId());
+                    });
         }
     }
 

@@ -39,6 +39,8 @@ public final class SimulationEnvironment implements AutoCloseable {
      */
     private @Nullable Violation violation;
 
+    private boolean defersViolations;
+
     private @Nullable Consumer<String> diary;
     private int moves;
 
@@ -314,12 +316,23 @@ public final class SimulationEnvironment implements AutoCloseable {
         }
     }
 
+    /** Runs the steps to their end before a recorded violation is thrown, so that they can check its consequences. */
+    public void deferViolations(Runnable steps) {
+        defersViolations = true;
+        try {
+            steps.run();
+        } finally {
+            defersViolations = false;
+        }
+        check();
+    }
+
     private void check() {
         events.guard().check();
         if (violation == null) {
             violation = stepCheck.get();
         }
-        if (violation != null) {
+        if (violation != null && !defersViolations) {
             throw violation;
         }
     }
