@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param cause the exception that caused the failure, or null
  * @param needsRestart whether the process should exit with a failure, so that its supervisor restarts it. This is true
  *     after a failure. With {@link RaftBuilder#removeLostAfter}, it is also true if the member was removed while it was
- *     cut off or paused for about the whole waiting time, and will rejoin at its next start
+ *     cut off or paused for about the whole waiting time, or cut off since before its start, and will rejoin at its
+ *     next start
  */
 public record StopReason(Kind kind, String text, @Nullable Throwable cause, boolean needsRestart) {
     /** Creates a reason that needs a restart only if its kind is {@link Kind#FAILED}. */

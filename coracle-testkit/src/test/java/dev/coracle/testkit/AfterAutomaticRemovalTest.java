@@ -322,6 +322,31 @@ class AfterAutomaticRemovalTest {
         }
 
         @Test
+        void aMachineThatAnOperatorRemovesBeforeItFindsTheLeaderAsksForNoRestart() {
+            form(4);
+            int leader = leader();
+            int removed = (leader + 1) % 4;
+            world.crash(removed);
+            world.cut(leader, removed);
+            world.cut(removed, leader);
+            start(removed);
+            await(() -> machines.containsKey(removed));
+            machines.get(leader).remove().apply(machines.get(removed).id()).join();
+            assertThat(awaitStop(removed).needsRestart()).isFalse();
+        }
+
+        @Test
+        void aClusterWithAnotherNameCanReuseTheFoundersAddresses() {
+            removeFounders();
+            IntStream.range(0, 3).forEach(host -> settings.get(host).clusterName = "other");
+            restartEmpty(0, 1, 2);
+            awaitVoters(0, 1, 2);
+            world.run(WAIT);
+            assertThat(problems(0)).isEmpty();
+            assertThat(problems(6)).isEmpty();
+        }
+
+        @Test
         void theStatusShowsTheRemainingWaitAndThenTheRemoval() {
             form(4);
             int leader = leader();

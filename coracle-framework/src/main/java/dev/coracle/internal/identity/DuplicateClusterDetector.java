@@ -140,7 +140,7 @@ public final class DuplicateClusterDetector {
                             + " the first one never sees: let its members join the first one with empty directories. If it"
                             + " replaces the other cluster, stop " + MemberIds.nameOf(caller.node())
                             + " there. If only the address was reused, remove " + MemberIds.nameOf(caller.receiver())
-                            + " there";
+                            + " there, and drop this address from its members' founders and join";
             warnings.put(caller.clusterId(), warning);
             LOG.error("{}", warning);
         }

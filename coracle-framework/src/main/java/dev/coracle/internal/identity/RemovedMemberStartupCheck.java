@@ -16,29 +16,32 @@ import java.util.function.BiConsumer;
  * member can rejoin during this start, instead of stopping and needing another restart.
  */
 public final class RemovedMemberStartupCheck {
+    /** What the other members have said. {@code REMOVED} is reliable, but {@code MEMBER} may be outdated. */
+    public enum Answer {
+        REMOVED,
+        MEMBER,
+        UNKNOWN
+    }
+
     private RemovedMemberStartupCheck() {}
 
     /**
-     * Asks the members at the given addresses whether this member was removed. The future completes with true if a
-     * member of its own cluster says so. It completes with false once {@code denials} members have denied it, or all
-     * calls have ended.
-     *
-     * <p>A result of true is reliable, but false may be outdated. In that case the member learns of its removal later
-     * and stops.
+     * Asks the members at the given addresses whether this member was removed. The future completes once a member of its
+     * own cluster says so, {@code denials} members have denied it, or all calls have ended.
      */
-    public static CompletableFuture<Boolean> ask(
+    public static CompletableFuture<Answer> ask(
             Caller caller, List<String> addresses, ClusterIdentityFile member, int denials) {
-        CompletableFuture<Boolean> removed = new CompletableFuture<>();
+        CompletableFuture<Answer> answer = new CompletableFuture<>();
         AtomicInteger denied = new AtomicInteger();
         var unused = askAll(caller, addresses, member, (address, other) -> {
                     if (other.removed().contains(member.id())) {
-                        removed.complete(true);
+                        answer.complete(Answer.REMOVED);
                     } else if (denied.incrementAndGet() >= denials) {
-                        removed.complete(false);
+                        answer.complete(Answer.MEMBER);
                     }
                 })
-                .thenRun(() -> removed.complete(false));
-        return removed;
+                .thenRun(() -> answer.complete(Answer.UNKNOWN));
+        return answer;
     }
 
     /**

@@ -11,10 +11,12 @@ import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.raft.RawNode;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +33,7 @@ public final class VacantAddressCaller implements AutoCloseable {
     /** A connection to a waiting process needs a peer ID that no member has. The IDs count down from this one. */
     private static final long UNUSED_ID = 0xffff_ffffL;
 
-    /** A process that already objects to a bootstrap is usually about to join, so only every tenth probe connects. */
+    /** A process that cannot bootstrap is usually about to join, so it is called only after this many probes. */
     private static final int PROBES_PER_REMINDER = 10;
 
     private final MemberConfiguration<?, ?, ?> settings;
@@ -45,10 +47,12 @@ public final class VacantAddressCaller implements AutoCloseable {
     /** The peer ID of each open connection, by address. */
     private final Map<String, Long> connections = new HashMap<>();
 
+    /** How many probes in a row have found an empty process, by address. */
+    private final Map<String, Long> emptyProbes = new ConcurrentHashMap<>();
+
     /** A caller without a cluster ID, which an empty process would refuse. Created when it is first needed. */
     private @Nullable Caller caller;
 
-    private long probes;
     private boolean closed;
 
     public VacantAddressCaller(
@@ -78,11 +82,11 @@ public final class VacantAddressCaller implements AutoCloseable {
     private synchronized void probe() {
         ClusterIdentityFile file = directory.member();
         List<String> addresses = settings.seedAddresses();
-        boolean reminds = ++probes % PROBES_PER_REMINDER == 0;
         for (int i = 0; i < addresses.size() && !closed; i++) {
             String address = addresses.get(i);
             long unusedId = UNUSED_ID - i;
             if (address.equals(file.address()) || file.peers().containsValue(address)) {
+                emptyProbes.remove(address);
                 connect(address, RawNode.NONE);
                 continue;
             }
@@ -90,14 +94,22 @@ public final class VacantAddressCaller implements AutoCloseable {
                 caller = world.networks().caller(settings.channelCredentials, settings.kind);
             }
             var unused = BootstrapProbeResult.ask(caller, address, false)
-                    .thenCompose(result -> peerFor(address, result, unusedId, reminds))
+                    .thenCompose(result -> peerFor(address, result, unusedId))
                     .thenAccept(peer -> worker.execute(() -> connect(address, peer)));
         }
     }
 
     /** Returns the peer ID under which to connect to the process that gave this result, or 0 to leave it alone. */
-    private CompletableFuture<Long> peerFor(
-            String address, BootstrapProbeResult result, long unusedId, boolean reminds) {
+    private CompletableFuture<Long> peerFor(String address, BootstrapProbeResult result, long unusedId) {
+        if (result instanceof Empty empty) {
+            boolean reminds = emptyProbes.merge(address, 1L, Long::sum) % PROBES_PER_REMINDER == 0;
+            boolean mayBootstrap = empty.objection().isEmpty()
+                    && Collections.disjoint(
+                            empty.configuration().addresses(),
+                            directory.member().peers().values());
+            return CompletableFuture.completedFuture(mayBootstrap || reminds ? unusedId : RawNode.NONE);
+        }
+        emptyProbes.remove(address);
         if (result instanceof InCluster other
                 && other.configuration().clusterName().equals(settings.clusterName)) {
             // Either a removed member that may reach none of the peers that it knows, or perhaps a second cluster.
@@ -107,9 +119,7 @@ public final class VacantAddressCaller implements AutoCloseable {
                             : CompletableFuture.completedFuture(FIRST_ID);
             return member.thenApply(id -> isRemoved.test(id) ? id : RawNode.NONE);
         }
-        boolean waits =
-                result instanceof Empty empty && (reminds || empty.objection().isEmpty());
-        return CompletableFuture.completedFuture(waits ? unusedId : RawNode.NONE);
+        return CompletableFuture.completedFuture(RawNode.NONE);
     }
 
     private synchronized void connect(String address, long peer) {

@@ -26,28 +26,33 @@ public final class IsolationTracker {
     private final MemberTiming timing;
     private final long thresholdNanos;
 
-    private boolean hadLeader;
+    /** Whether this member could not find out at its start if it had been removed, and has had no leader since. */
+    private boolean mayBeRemoved;
+
     private long contactNanos;
     private long contactMillis;
 
     /** How many more polls must find a leader before the last long isolation counts as over. */
     private int pollsToRecover;
 
-    public IsolationTracker(DeferredRaftNodeReference node, World.Worker worker, MemberTiming timing, Duration wait) {
+    public IsolationTracker(
+            DeferredRaftNodeReference node,
+            World.Worker worker,
+            MemberTiming timing,
+            Duration wait,
+            boolean mayBeRemoved) {
         this.node = node;
         this.worker = worker;
         this.timing = timing;
+        this.mayBeRemoved = mayBeRemoved;
         thresholdNanos = wait.toNanos() - Math.max(STALE_TIMEOUTS * timing.electionNanos(), wait.toNanos() / 20);
         contactNanos = timing.nanoTime();
         contactMillis = timing.clock().timeMillis();
     }
 
-    /**
-     * Returns whether a long isolation lasts or has just ended. This includes a member that has had no leader since its
-     * start, because it was cut off when it asked whether it had been removed.
-     */
+    /** Returns whether a long isolation, or one that began before this member's start, lasts or has just ended. */
     synchronized boolean wasIsolated() {
-        return pollsToRecover > 0 || isContactOld() || (!hadLeader && node.leader() == RawNode.NONE);
+        return pollsToRecover > 0 || isContactOld() || (mayBeRemoved && node.leader() == RawNode.NONE);
     }
 
     private boolean isContactOld() {
@@ -71,7 +76,7 @@ public final class IsolationTracker {
             return;
         }
         pollsToRecover = isContactOld() ? STALE_TIMEOUTS * POLLS_PER_TIMEOUT + 1 : Math.max(0, pollsToRecover - 1);
-        hadLeader = true;
+        mayBeRemoved = false;
         contactNanos = timing.nanoTime();
         contactMillis = timing.clock().timeMillis();
     }

@@ -12,6 +12,7 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.identity.DuplicateClusterDetector;
+import dev.coracle.internal.identity.RemovedMemberStartupCheck.Answer;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RemoteMemberIdentity;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -33,6 +34,7 @@ final class DataDirectoryInitializer {
     private final DataDirectory directory;
     private final SeedAddressClient seeds;
     private final NewMemberInitializer newMember;
+    private Answer answer = Answer.MEMBER;
 
     DataDirectoryInitializer(
             MemberConfiguration<?, ?, ?> settings,
@@ -53,9 +55,10 @@ final class DataDirectoryInitializer {
             found = directory.change(file -> file.withState(ClusterIdentityFile.State.LEFT));
         }
         if (found != null && found.state() == ClusterIdentityFile.State.LEFT) {
-            if (!settings.mayRejoin() || settings.requireData) {
-                String remedy = (settings.mayRejoin() ? "once" : "with " + settings.name("join"))
-                        + (settings.requireData ? " without " + settings.name("requireData") : "");
+            if (!settings.mayRejoin() || (settings.requireData && settings.removeLostAfter != null)) {
+                String remedy = settings.mayRejoin()
+                        ? "once without " + settings.name("requireData")
+                        : "with " + settings.name("join");
                 throw new StartException(
                         StartException.Kind.LEFT,
                         settings.name("dataDirectory") + ": " + directory.path() + " holds "
@@ -122,7 +125,13 @@ final class DataDirectoryInitializer {
             return false;
         }
         requireNoContradiction(found);
-        return seeds.wasRemoved(found);
+        answer = seeds.askIfRemoved(found);
+        return answer == Answer.REMOVED;
+    }
+
+    /** Returns whether too few members responded to {@link #prepare} to rule out that this member was removed. */
+    boolean mayBeRemoved() {
+        return answer == Answer.UNKNOWN;
     }
 
     private void requireNoContradiction(ClusterIdentityFile found) throws StartException {

@@ -7,6 +7,7 @@ import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.identity.RemovedMemberStartupCheck;
+import dev.coracle.internal.identity.RemovedMemberStartupCheck.Answer;
 import dev.coracle.internal.membership.JoinClusterResponse;
 import dev.coracle.internal.membership.ReserveMemberIdTask;
 import dev.coracle.internal.raftify.RaftifyJoinClusterResponse;
@@ -173,7 +174,7 @@ final class SeedAddressClient {
      * Asks the other members whether this member has been removed from the cluster. {@code found} is the identity file
      * from this member's data directory.
      */
-    boolean wasRemoved(ClusterIdentityFile found) throws StartException {
+    Answer askIfRemoved(ClusterIdentityFile found) throws StartException {
         // After an automatic removal, the configured members may have been removed too, without knowing it. So also
         // ask the recorded peers, and believe only a majority that denies the removal.
         List<String> peers = settings.removeLostAfter == null ? List.of() : found.otherAddresses();
@@ -182,10 +183,10 @@ final class SeedAddressClient {
                 .filter(address -> !address.equals(settings.ownAddress()))
                 .toList();
         try (Caller caller = newCaller()) {
-            CompletableFuture<Boolean> removed =
+            CompletableFuture<Answer> answer =
                     RemovedMemberStartupCheck.ask(caller, others, found, (peers.size() + 1) / 2);
-            BlockingWaitUtils.duringStart(world.threads(), removed, stopped);
-            return removed.join();
+            BlockingWaitUtils.duringStart(world.threads(), answer, stopped);
+            return answer.join();
         }
     }
 

@@ -147,9 +147,9 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
             }
             MemberCertificateChecker certificate = new MemberCertificateChecker(
                     settings.serverCredentials, settings.channelCredentials, settings.certificateRoles, world.clock());
-            ClusterIdentityFile file = new DataDirectoryInitializer(
-                            settings, world, resources.worker, directory, resources.lifecycle.stopped())
-                    .prepare(deadlineNanos);
+            DataDirectoryInitializer initializer = new DataDirectoryInitializer(
+                    settings, world, resources.worker, directory, resources.lifecycle.stopped());
+            ClusterIdentityFile file = initializer.prepare(deadlineNanos);
             if (settings.mode instanceof MemberConfiguration.Mode.Founders) {
                 // Compute a new deadline, because waiting for the other initial members can take arbitrarily long, and
                 // must not use up the time for joining.
@@ -164,6 +164,7 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
             ServerProcessComponents<C, R, S> host =
                     new ServerProcessComponents<>(settings, world, resources, directory, shape, certificate, hosting);
             hosting.assemble(host.root, resources, directory, host.network);
+            host.watchForOwnRemoval(initializer.mayBeRemoved());
             host.run(backoff, startNonce, deadlineNanos);
             started = true;
             return host;
@@ -390,7 +391,6 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
                 });
         StartupLogger startupLog = new StartupLogger(root, worker, timing);
         startupLog.logSummary(directory.member());
-        watchForOwnRemoval();
         vacantAddresses.start(timing);
         new MemberStarter(
                         nodeStart,
@@ -419,10 +419,10 @@ public final class ServerProcessComponents<C, R extends @Nullable Object, S exte
     }
 
     /** Lets this member ask for a restart after an automatic removal, provided that it would then rejoin. */
-    private void watchForOwnRemoval() {
+    private void watchForOwnRemoval(boolean mayBeRemoved) {
         Duration wait = settings.removeLostAfter;
         if (wait != null && settings.mayRejoin() && !settings.requireData) {
-            IsolationTracker isolation = new IsolationTracker(node, worker, timing, wait);
+            IsolationTracker isolation = new IsolationTracker(node, worker, timing, wait, mayBeRemoved);
             root.removal().setIsolationTracker(isolation);
             isolation.poll();
         }

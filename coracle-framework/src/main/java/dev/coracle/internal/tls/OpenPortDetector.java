@@ -25,7 +25,8 @@ public final class OpenPortDetector {
             return logged(
                     settings,
                     "every user of the machine can read or change the TLS file " + file
-                            + ", which grants full access to the cluster; run `chmod o-rw` on it");
+                            + ", which grants full access to the cluster; run `chmod o-rw` on it, or in Kubernetes set"
+                            + " the volume's defaultMode to 0440 and the pod's fsGroup");
         }
         // A simulated network has no port, and its host names must not be resolved.
         if (settings.serverCredentials != null || !(world.networks() instanceof GrpcNetworkFactory)) {
