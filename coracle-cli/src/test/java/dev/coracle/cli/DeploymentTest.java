@@ -81,11 +81,11 @@ class DeploymentTest {
     void theMembersOfTheStatefulSetSurviveWhatHappensToPods() throws Exception {
         Map<?, ?> set = statefulSet("kubernetes.yaml");
         for (int i = 0; i < (Integer) set.get("replicas"); i++) {
-            members.add(pod(set, i));
+            members.add(pod(set, i, ""));
         }
         surviveWhatHappensToContainers();
 
-        Member more = pod(set, members.size());
+        Member more = pod(set, members.size(), "");
         members.add(more);
         startAtNewAddresses(List.of(more));
         write("there is one more");
@@ -193,10 +193,14 @@ class DeploymentTest {
         return new Member(name, name, variables, command);
     }
 
-    /** A pod whose variables and arguments are expanded as Kubernetes does it. */
     private Member storePod(Map<?, ?> set, int ordinal) throws IOException {
+        return pod(set, ordinal, ".test.svc");
+    }
+
+    /** A pod whose variables and arguments are expanded as Kubernetes does it. */
+    private Member pod(Map<?, ?> set, int ordinal, String domain) throws IOException {
         Map<?, ?> container = (Map<?, ?>) ((List<?>) at(set, "template", "spec").get("containers")).get(0);
-        String name = "store-" + ordinal;
+        String name = set.get("serviceName") + "-" + ordinal;
         Map<String, String> fields = Map.of("metadata.name", name, "metadata.namespace", "test");
         Map<String, String> variables = new HashMap<>(Map.of("CORACLE_REQUEST_TIMEOUT", "2s"));
         UnaryOperator<String> expand = text ->
@@ -211,7 +215,7 @@ class DeploymentTest {
         }
         List<String> command = new ArrayList<>(List.of(launcher().toString()));
         ((List<?>) container.get("args")).forEach(word -> command.add(expand.apply(word.toString())));
-        return new Member(name, name + "." + set.get("serviceName") + ".test.svc", variables, command);
+        return new Member(name, name + "." + set.get("serviceName") + domain, variables, command);
     }
 
     /** Waits until the members are exactly the pods and all vote, and returns their ids. */
@@ -283,17 +287,6 @@ class DeploymentTest {
                         .findAny()
                         .orElseThrow(),
                 "spec");
-    }
-
-    private Member pod(Map<?, ?> set, int ordinal) {
-        Map<?, ?> container = (Map<?, ?>) ((List<?>) at(set, "template", "spec").get("containers")).get(0);
-        String name = "coracle-" + ordinal;
-        return new Member(
-                name,
-                name + "." + set.get("serviceName"),
-                Map.of("POD_NAME", name),
-                ((List<?>) container.get("command"))
-                        .stream().map(Object::toString).toList());
     }
 
     private static Map<?, ?> at(Map<?, ?> map, String... path) {
