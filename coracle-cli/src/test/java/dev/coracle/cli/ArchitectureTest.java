@@ -297,7 +297,8 @@ class ArchitectureTest {
 
     @Test
     void onlyTheEntryPointsKnowTheLoop() {
-        assertThat(usersOf(".node.internal.loop.RaftEventLoop")).containsOnly("RaftNode", "AgentRunner", "Node");
+        assertThat(usersOf(".node.internal.loop.RaftEventLoop"))
+                .containsOnly("RaftNode", "AgentRunner", "Node", "NodeLeadership");
     }
 
     private static Stream<String> usersOf(String name) {

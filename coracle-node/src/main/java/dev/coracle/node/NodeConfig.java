@@ -10,9 +10,7 @@ import dev.coracle.raft.RaftObserver;
 import dev.coracle.raft.RawNode;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -266,19 +264,6 @@ public final class NodeConfig implements Cloneable {
          */
         public Builder applicationRunning(BooleanSupplier value) {
             settings.applicationRunning = Objects.requireNonNull(value, "applicationRunning");
-            return this;
-        }
-
-        /**
-         * Sets the function with which a leader finds a successor. It receives the IDs of voters, and returns a future
-         * of one that is healthy, running and caught up, or of 0. It is called on the event loop and must not block.
-         *
-         * <p>With this function, a node that is elected while it is behind with applying hands over to such a voter. A
-         * leader that cannot serve prefers such a voter, but does not wait for the future. By default, a leader hands
-         * over only after a fault, and tries the voters with the longest logs first.
-         */
-        public Builder successorProbe(Function<List<Long>, CompletableFuture<Long>> value) {
-            settings.successorProbe = Objects.requireNonNull(value, "successorProbe");
             return this;
         }
 

@@ -399,11 +399,6 @@ public final class RaftNode implements AutoCloseable {
         submit(new NodeRequest.Transfer(target, deadlineNanos, reply));
     }
 
-    /** Returns whether this node declines leadership transfers, because its disk or its state machine is faulty. */
-    public boolean declinesLeadership() {
-        return loop.declinesLeadership();
-    }
-
     /**
      * Starts an election, unless this node is already the leader or cannot be elected.
      *

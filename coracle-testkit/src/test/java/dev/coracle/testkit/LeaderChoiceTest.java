@@ -154,12 +154,37 @@ class LeaderChoiceTest {
         assertThat(cluster.leader()).isEqualTo(3);
     }
 
-    @Test
-    void aClosingLeaderSettlesForAVoterThatIsBehind() {
-        startWithReplay(1, false);
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aClosingLeaderSettlesForAVoterThatIsBehindUntilAnotherCatchesUp(boolean onHosts) {
+        startWithReplay(1, onHosts);
         cluster.replay(2);
         cluster.deployment.close(0);
         assertThat(cluster.within(1, () -> cluster.leader() > 0)).isTrue();
+
+        int successor = cluster.leader();
+        cluster.processes.host(3 - successor).setCommandTime(0);
+        assertThat(cluster.within(4, () -> cluster.leader() == 3 - successor)).isTrue();
+        assertThat(cluster.writesWithin(1, 3 - successor)).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void aFrozenVoterDoesNotDelayAClose(int frozen) {
+        start(3, false);
+        cluster.processes.crash(frozen);
+        cluster.deployment.close(0);
+        cluster.processes.run(SimulatedCluster.TICK.multipliedBy(2));
+        assertThat(cluster.group.node(3 - frozen).view().leader())
+                .isEqualTo(cluster.member(3 - frozen).id());
+    }
+
+    @Test
+    void theOnlyVoterWritesRightAfterItsReplay() {
+        start(1, false);
+        cluster.commit(7);
+        cluster.replay(0);
+        assertThat(cluster.writesWithin(6, 0)).isTrue();
     }
 
     @ParameterizedTest

@@ -28,6 +28,7 @@ import dev.coracle.internal.verify.LocalStateDigester;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
+import dev.coracle.node.host.NodeLeadership;
 import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.util.function.Consumer;
 
@@ -158,7 +159,7 @@ public final class GroupRpcDispatcher {
                 failure -> responder.unknown(
                         MemberIds.nameOf(node.id()) + " has not applied " + index + ": " + failure.text()));
         withDeadline(in, responder, deadlineNanos -> {
-            if (in.hasMore() && in.bool("asSuccessor") && !mayLead()) {
+            if (in.hasMore() && in.bool("asSuccessor") && !acceptsProbe(in)) {
                 responder.refuse(MemberIds.nameOf(node.id()) + " is unhealthy, or its application is not running");
             } else {
                 node.readAt(index, deadlineNanos, reply);
@@ -166,9 +167,15 @@ public final class GroupRpcDispatcher {
         });
     }
 
-    private boolean mayLead() {
+    private boolean acceptsProbe(ByteReader in) throws MalformedException {
         RaftNode running = node.get();
-        return running != null && !running.declinesLeadership() && !mismatches.isUnready() && application.isRunning();
+        if (running == null) {
+            return false;
+        }
+        if (in.hasMore() && in.bool("leaderStops")) {
+            NodeLeadership.onLeaderStopping(running);
+        }
+        return NodeLeadership.isHealthy(running) && !mismatches.isUnready() && application.isRunning();
     }
 
     private void confirmApplied(Responder responder) {

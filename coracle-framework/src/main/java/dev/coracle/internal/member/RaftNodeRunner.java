@@ -24,6 +24,7 @@ import dev.coracle.node.RaftNode;
 import dev.coracle.node.RestoreException;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.StorageObserver;
+import dev.coracle.node.host.NodeLeadership;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.RaftObserver;
 import java.io.UncheckedIOException;
@@ -98,6 +99,7 @@ final class RaftNodeRunner {
                 new SplittableRandom(context.random().nextLong())::nextInt,
                 replica.format().changes());
         started.onFailure(this::onFailure);
+        NodeLeadership.setSuccessorProbe(started, successorProbe);
         machine.begin(started.view().applied() > 0);
         usesMachine = true;
         context.storage().markRunning(stores, started.view().term());
@@ -158,7 +160,6 @@ final class RaftNodeRunner {
         return builder.id(node.id())
                 .priority(settings.priority)
                 .applicationRunning(settings.application::isRunning)
-                .successorProbe(successorProbe)
                 .tickNanos(settings.tickInterval.toNanos())
                 .electionTicks(settings.electionTicks)
                 .heartbeatTicks(settings.heartbeatTicks)

@@ -122,9 +122,11 @@ public record LeaderTaskContext(
 
     /**
      * Transfers leadership to the best member of {@code voters}, so that the request can be retried there. Only a
-     * process that is not running, or a replica that is {@code closing}, settles for one that fails the probe. This method therefore always fails {@code reply}. After a successful transfer, the failure is
-     * {@code NOT_LEADER} and names the new leader. Otherwise it explains why the transfer failed. If there is a
-     * successor, running tasks finish first, and that time does not count toward the deadline.
+     * leader that is {@code closing}, or whose application is not running, settles for one that fails the probe.
+     *
+     * <p>This method always fails {@code reply}. After a successful transfer, the failure is {@code NOT_LEADER} and
+     * names the new leader. Otherwise it explains why the transfer failed. If there is a successor, running tasks
+     * finish first, and that time does not count toward the deadline.
      */
     public void handOver(List<Long> voters, boolean closing, long deadlineNanos, Reply<?> reply) {
         node.status(deadlineNanos, ReplyCallbackFactory.onDone(reply, status -> {
@@ -138,28 +140,18 @@ public record LeaderTaskContext(
                     .sorted(Comparator.comparingLong(Status.PeerProgress::match).reversed())
                     .map(Status.PeerProgress::id)
                     .toList();
-            var unused = findSuccessor(candidates, closing ? electionNanos / 2 : electionNanos)
-                    .thenAccept(successor -> handOverTo(successor, candidates, voters, closing, deadlineNanos, reply));
+            boolean takesAny = closing || !application.isRunning();
+            long probeNanos = closing ? electionNanos / 2 : electionNanos;
+            var unused = SuccessorFinder.find(this, candidates, node.view().commit(), probeNanos, takesAny)
+                    .thenAccept(successor -> handOverTo(successor, candidates, voters, takesAny, deadlineNanos, reply));
         }));
     }
 
-    /** If even this leader cannot keep up with the load, accepts a voter that is no further behind. */
-    private CompletableFuture<Long> findSuccessor(List<Long> candidates, long probeNanos) {
-        long commit = node.view().commit();
-        return SuccessorFinder.find(this, candidates, commit, probeNanos).thenCompose(successor -> {
-            long applied = node.view().applied();
-            return successor == RawNode.NONE && applied < commit
-                    ? SuccessorFinder.find(this, candidates, applied, probeNanos)
-                    : CompletableFuture.completedFuture(successor);
-        });
-    }
-
     private void handOverTo(
-            long successor, List<Long> candidates, List<Long> voters, boolean closing, long dueNanos, Reply<?> reply) {
+            long successor, List<Long> candidates, List<Long> voters, boolean takesAny, long dueNanos, Reply<?> reply) {
         // The probe counts toward the deadline, but must leave some time for the transfer.
         long timeoutNanos = Math.max(dueNanos - clock.nanoTime(), electionNanos / 2);
         long deadlineNanos = clock.nanoTime() + timeoutNanos;
-        boolean takesAny = closing || !application.isRunning();
         if (candidates.isEmpty() || (successor == RawNode.NONE && !takesAny)) {
             reply.failed(new Failure(
                     Failure.Kind.TRANSFERRING,
@@ -183,7 +175,9 @@ public record LeaderTaskContext(
         } else {
             // Choose again afterward, because the successor may stop in the meantime.
             afterTasks(
-                    Math.max(timeoutNanos, electionNanos), reply, renewed -> handOver(voters, closing, renewed, reply));
+                    Math.max(timeoutNanos, electionNanos),
+                    reply,
+                    renewed -> handOver(voters, takesAny, renewed, reply));
         }
     }
 

@@ -49,7 +49,8 @@ public final class SuccessorFinder {
             candidates =
                     voters.stream().filter(voter -> !failed.contains(voter)).toList();
         }
-        return find(local, candidates, view.commit(), timeoutNanos).thenApply(found -> onFound(found, view.term()));
+        return find(local, candidates, view.commit(), timeoutNanos, false)
+                .thenApply(found -> onFound(found, view.term()));
     }
 
     private boolean isBackingOff() {
@@ -96,28 +97,31 @@ public final class SuccessorFinder {
     /**
      * Probes the voters concurrently. Completes with the first that is healthy and running and has applied
      * {@code index}, or with {@link RawNode#NONE}.
+     *
+     * @param leaderStops tells the voters that one that takes over while it is behind should hand over again
      */
     public static CompletableFuture<Long> find(
-            LeaderTaskContext local, List<Long> voters, long index, long timeoutNanos) {
+            LeaderTaskContext local, List<Long> voters, long index, long timeoutNanos, boolean leaderStops) {
         CompletableFuture<Long> first = new CompletableFuture<>();
         CompletableFuture<?>[] probes = voters.stream()
-                .map(voter -> probe(local, voter, index, timeoutNanos).thenAccept(qualifies -> {
-                    if (qualifies) {
-                        first.complete(voter);
-                    }
-                }))
+                .map(voter -> probe(local, voter, index, timeoutNanos, leaderStops)
+                        .thenAccept(qualifies -> {
+                            if (qualifies) {
+                                first.complete(voter);
+                            }
+                        }))
                 .toArray(CompletableFuture<?>[]::new);
         var unused = CompletableFuture.allOf(probes).thenRun(() -> first.complete(RawNode.NONE));
         return first;
     }
 
     private static CompletableFuture<Boolean> probe(
-            LeaderTaskContext local, long voter, long index, long timeoutNanos) {
+            LeaderTaskContext local, long voter, long index, long timeoutNanos, boolean leaderStops) {
         String address = local.contacts().addressOf(voter);
         if (address == null) {
             return CompletableFuture.completedFuture(false);
         }
-        byte[] request = RpcClientUtils.successorProbeRequest(voter, index, timeoutNanos);
+        byte[] request = RpcClientUtils.successorProbeRequest(voter, index, timeoutNanos, leaderStops);
         return local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(timeoutNanos))
                 .handle((response, error) -> error == null || isUnsupported(error));
     }

@@ -66,14 +66,17 @@ public final class RpcClientUtils {
 
     /**
      * Encodes a {@link CallKind#AWAIT_APPLIED} request that the receiver refuses unless it is healthy and its
-     * application is running. Older releases check only the application, or ignore the final flag.
+     * application is running. Older releases check only the application, or ignore the final flags.
+     *
+     * @param leaderStops whether the sender may hand over to the receiver even if the probe fails
      */
-    public static byte[] successorProbeRequest(long receiver, long index, long timeoutNanos) {
+    public static byte[] successorProbeRequest(long receiver, long index, long timeoutNanos, boolean leaderStops) {
         return new ByteWriter()
                 .int64(index)
                 .int64(timeoutNanos)
                 .int64(receiver)
                 .bool(true)
+                .bool(leaderStops)
                 .toByteArray();
     }
 

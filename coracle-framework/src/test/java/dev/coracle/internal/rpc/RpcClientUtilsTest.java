@@ -6,10 +6,10 @@ import org.junit.jupiter.api.Test;
 
 class RpcClientUtilsTest {
     @Test
-    void aSuccessorProbeAppendsAFlagToTheReleasedRequest() {
-        assertThat(RpcClientUtils.successorProbeRequest(3, 1, 2))
+    void aSuccessorProbeAppendsFlagsToTheReleasedRequest() {
+        assertThat(RpcClientUtils.successorProbeRequest(3, 1, 2, false))
                 .startsWith(RpcClientUtils.awaitAppliedRequest(3, 1, 2))
                 .asHexString()
-                .isEqualTo("00000000000000010000000000000002000000000000000301");
+                .isEqualTo("0000000000000001000000000000000200000000000000030100");
     }
 }

@@ -10,6 +10,7 @@ import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.request.SuccessorFinder;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
+import dev.coracle.node.host.NodeLeadership;
 import java.util.List;
 
 /**
@@ -53,7 +54,7 @@ record PreferredLeaderTransfer(
         if (!local.replica().membership().configuration().voters().contains(id)) {
             next.run();
         } else if (id != local.node().id()) {
-            var unused = SuccessorFinder.find(local, List.of(id), index, proofNanos())
+            var unused = SuccessorFinder.find(local, List.of(id), index, proofNanos(), false)
                     .thenAccept(found -> {
                         if (found == id) {
                             transfer(id, next);
@@ -64,7 +65,7 @@ record PreferredLeaderTransfer(
                                     Failure.Kind.TIMED_OUT, MemberIds.nameOf(id) + " was not ready to lead in time"));
                         }
                     });
-        } else if (local.application().isRunning() && !local.node().declinesLeadership()) {
+        } else if (local.application().isRunning() && NodeLeadership.isHealthy(local.node())) {
             transfer(id, next);
         } else {
             next.run();

@@ -10,9 +10,7 @@ import dev.coracle.raft.RaftLogger;
 import dev.coracle.raft.RaftObserver;
 import dev.coracle.raft.RawNode;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -50,7 +48,6 @@ public final class NodeSettings implements Cloneable {
     public long maxPendingBytes = 64 << 20;
     public long priority;
     public BooleanSupplier applicationRunning = () -> true;
-    public @Nullable Function<List<Long>, CompletableFuture<Long>> successorProbe;
     public int inboundCapacity = 65_536;
     public long maxInboundBytes = 64 << 20;
     public long maxBatchBytes = 8 << 20;

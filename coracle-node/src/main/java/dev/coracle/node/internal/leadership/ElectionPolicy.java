@@ -53,6 +53,9 @@ public final class ElectionPolicy {
     /** The last term in which this node campaigned because a leader chose it. */
     private long transferTerm;
 
+    /** The last term whose leader announced that it is stopping, and so settles for any successor. */
+    private volatile long stoppingTerm;
+
     public ElectionPolicy(NodeSettings settings, RawNode core, StoredLog log, NodeHealthMonitor health) {
         this.id = settings.id;
         this.core = core;
@@ -80,9 +83,14 @@ public final class ElectionPolicy {
         contestedTicks = -1;
     }
 
-    /** Returns whether this node's current term began with a leadership transfer to it. */
+    /** Any thread may call this. */
+    public void onLeaderStopping(long term) {
+        stoppingTerm = term;
+    }
+
+    /** Returns whether this node's current term began with a transfer from a leader that was not stopping. */
     public boolean wasChosen() {
-        return core.term() == transferTerm;
+        return core.term() == transferTerm && transferTerm != stoppingTerm + 1;
     }
 
     /**

@@ -21,6 +21,8 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -109,7 +111,11 @@ public final class LeaderHandover {
         this.search = new SuccessorSearch(settings, nodeState, ticks);
     }
 
-    /** Called when this node becomes the leader. {@code chosen} tells whether its predecessor transferred to it. */
+    public void setSuccessorProbe(Function<List<Long>, CompletableFuture<Long>> probe) {
+        search.enable(probe);
+    }
+
+    /** Called when this node becomes the leader. A {@code chosen} leader stays even while it is behind. */
     public void onElected(long lastIndex, boolean chosen) {
         inheritedIndex = chosen || !search.isEnabled() ? 0 : lastIndex;
         search.reset();

@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 final class SuccessorSearch {
     private final long id;
     private final long intervalTicks;
-    private final @Nullable Function<List<Long>, CompletableFuture<Long>> probe;
     private final NodeState nodeState;
     private final RaftTickClock ticks;
 
+    private @Nullable Function<List<Long>, CompletableFuture<Long>> probe;
     private @Nullable CompletableFuture<Long> pending;
     private @Nullable Long result;
     private long nextTick;
@@ -25,9 +25,12 @@ final class SuccessorSearch {
     SuccessorSearch(NodeSettings settings, NodeState nodeState, RaftTickClock ticks) {
         this.id = settings.id;
         this.intervalTicks = settings.electionTicks / 2;
-        this.probe = settings.successorProbe;
         this.nodeState = nodeState;
         this.ticks = ticks;
+    }
+
+    void enable(Function<List<Long>, CompletableFuture<Long>> newProbe) {
+        probe = newProbe;
     }
 
     boolean isEnabled() {

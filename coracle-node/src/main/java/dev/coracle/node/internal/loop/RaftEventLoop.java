@@ -61,7 +61,9 @@ import dev.coracle.raft.Ready;
 import dev.coracle.raft.SnapshotMetadata;
 import java.lang.invoke.VarHandle;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -301,6 +303,15 @@ public final class RaftEventLoop extends AbstractNodeWorker {
     /** Returns whether this node was too unhealthy to lead at its last tick. Any thread may call this. */
     public boolean declinesLeadership() {
         return declinesLeadership;
+    }
+
+    public void setSuccessorProbe(Function<List<Long>, CompletableFuture<Long>> probe) {
+        handover.setSuccessorProbe(probe);
+    }
+
+    /** Any thread may call this. */
+    public void onLeaderStopping() {
+        electionPolicy.onLeaderStopping(view().term());
     }
 
     /**
