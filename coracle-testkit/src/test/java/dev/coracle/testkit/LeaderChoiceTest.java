@@ -7,6 +7,7 @@ import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.cluster.MultiGroupCluster;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -51,6 +52,8 @@ class LeaderChoiceTest {
         "close,2,false",
         "close,1,true",
         "close,2,true",
+        "stop,1,false",
+        "stop,2,false",
         "hang,1,false",
         "hang,2,false",
         "hang,1,true",
@@ -64,6 +67,7 @@ class LeaderChoiceTest {
             case "kill" -> cluster.processes.kill(0);
             case "crash" -> cluster.processes.crash(0);
             case "close" -> cluster.deployment.close(0);
+            case "stop" -> cluster.member(0).setApplicationRunning(false).join();
             default -> {
                 if (event.equals("hang")) {
                     cluster.processes.host(0).hangMachine(FOREVER);
@@ -75,6 +79,20 @@ class LeaderChoiceTest {
         }
         assertThat(cluster.within(5, () -> cluster.leader() > 0)).isTrue();
         assertThat(cluster.leader()).isEqualTo(3 - replaying);
+        assertThat(cluster.group.elections()).isEqualTo(elections + 1);
+    }
+
+    @Test
+    void aShortBurstDoesNotCountAsBeingBehind() {
+        cluster = new SlowCluster(1, 3, false, host -> host == 2 ? 1 : 0);
+        cluster.run(20);
+        int elections = cluster.group.elections();
+        cluster.processes.host(2).setCommandTime(SimulationTimeouts.ELECTION_NANOS / 100);
+        IntStream.range(0, 80).mapToObj(i -> cluster.write(0)).toList().forEach(CompletableFuture::join);
+        cluster.processes.run(SimulatedCluster.TICK);
+        cluster.processes.kill(0);
+        cluster.run(5);
+        assertThat(cluster.leader()).isEqualTo(2);
         assertThat(cluster.group.elections()).isEqualTo(elections + 1);
     }
 
