@@ -2,6 +2,7 @@ package dev.coracle.entities.reads;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.Consistency;
 import dev.coracle.RaftException;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.EntityAdmin;
@@ -11,6 +12,7 @@ import dev.coracle.entities.reads.Orders.Data;
 import dev.coracle.entities.reads.Orders.Status;
 import dev.coracle.entities.reads.Orders.Stored;
 import dev.coracle.internal.command.EntityReadCounters;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -26,7 +28,7 @@ class ScanOverloadTest {
     private Entities<Stored> orders = connect(1);
 
     private static EntityType<Stored> type(int release) {
-        return Orders.type(release).index("status");
+        return Orders.type(release).index("status").index("customer.id");
     }
 
     private Entities<Stored> connect(int release) {
@@ -102,6 +104,28 @@ class ScanOverloadTest {
                 .singleElement()
                 .asString()
                 .contains("\"amount\"", "not declared", "EntityType.index");
+    }
+
+    @Test
+    void aFloodOfDifferentSearchesCannotBypassTheQueue() {
+        deploy(2);
+        deploy(3);
+        var scans = IntStream.range(0, 3000)
+                .mapToObj(i -> orders.where("customer.id", "nobody" + i).list("", 10))
+                .toList();
+        assertThat(scans.stream().filter(cluster::succeeds).count()).isBetween(100L, 1500L);
+    }
+
+    @Test
+    void aReplicaRefusesStaleScansItself() {
+        Entities<Stored> stale = Entities.of(cluster.hosts[0], type(1)).withConsistency(Consistency.STALE);
+        cluster.processes.run(Duration.ofSeconds(1));
+        cluster.processes.isolate(0);
+        orders = stale;
+        assertThat(refusals(search(1000, "amount", 7)))
+                .singleElement()
+                .asString()
+                .contains("queue of scans is full");
     }
 
     @Test

@@ -3,6 +3,7 @@ package dev.coracle.internal.command;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.node.Failure;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
@@ -82,7 +83,7 @@ final class StaleReadPolicy {
                         : nowNanos + Math.min(BLOCKED_NANOS, deadlineNanos - nowNanos),
                 ReplyCallbackFactory.<Long>of(reply::done, failure -> {
                     blockedAt = started.view().applied();
-                    reply.failed(failure);
+                    reply.failed(ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, failure.text()));
                 }));
     }
 }

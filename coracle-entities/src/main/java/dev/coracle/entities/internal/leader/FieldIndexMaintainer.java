@@ -201,6 +201,11 @@ public final class FieldIndexMaintainer {
         return warnings;
     }
 
+    /** Returns whether a caller of this version can use the field's index once it knows the stored schemas. */
+    boolean isUsable(String field) {
+        return schemas.type.indexedFields().contains(field) && problemOf(field) == null;
+    }
+
     /** Says why a caller's searches by a field scan the shard, and how to avoid that. */
     public String explainScan(String field) {
         return scanNotice(

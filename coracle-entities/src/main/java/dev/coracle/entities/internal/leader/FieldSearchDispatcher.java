@@ -5,9 +5,9 @@ import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import java.time.Duration;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -25,8 +25,11 @@ public final class FieldSearchDispatcher {
     private final RowSource rows;
     private final FieldIndexMaintainer indexes;
 
-    /** The hash codes of the requests that would continue the recent scans. A collision merely queues a first step. */
-    private final Set<Integer> continuations = new LinkedHashSet<>();
+    /**
+     * Maps the hash code of the request that would continue a recent scan to the number of the scan's whole steps.
+     * Requests carry no scan ID. A collision affects only the queueing.
+     */
+    private final Map<Integer, Integer> continuations = new LinkedHashMap<>();
 
     public FieldSearchDispatcher(ShardSchemas schemas, RowSource rows, FieldIndexMaintainer indexes) {
         this.schemas = schemas;
@@ -39,10 +42,15 @@ public final class FieldSearchDispatcher {
         if (step.usesIndex()) {
             return CompletableFuture.completedFuture(step.run(FieldSearchStep.MAX_ROWS));
         }
-        boolean mayLearn = indexes.completeIndexOn(search.field()).isPresent()
-                && !search.comparable().isEmpty()
-                && !continuations.contains(hash(search, search.after()));
-        return mayLearn ? CompletableFuture.completedFuture(run(search, step, 1)) : scans.add(search, timeLeft);
+        Integer earlierSteps = continuations.get(hash(search, search.after()));
+        // A flood evicts continuations. Their scans must not then crawl past the queue, one state at a time.
+        boolean mayLearn = earlierSteps == null
+                && (search.after().isEmpty() || indexes.isUsable(search.field()))
+                && indexes.completeIndexOn(search.field()).isPresent()
+                && !search.comparable().isEmpty();
+        return mayLearn
+                ? CompletableFuture.completedFuture(run(search, step, 1))
+                : scans.add(search, earlierSteps == null ? 0 : earlierSteps, timeLeft);
     }
 
     /** Runs a whole step without queueing it. */
@@ -54,11 +62,12 @@ public final class FieldSearchDispatcher {
         ShardResponse response = step.run(maxRows);
         String next = step.next();
         if (next != null) {
-            Integer hash = hash(search, next);
+            int steps = maxRows == 1 ? 0 : continuations.getOrDefault(hash(search, search.after()), 0) + 1;
+            int hash = hash(search, next);
             continuations.remove(hash);
-            continuations.add(hash);
+            continuations.put(hash, steps);
             if (continuations.size() > MAX_CONTINUATIONS) {
-                continuations.remove(continuations.iterator().next());
+                continuations.remove(continuations.keySet().iterator().next());
             }
         }
         return response;

@@ -3,12 +3,10 @@ package dev.coracle.entities.internal.leader;
 import dev.coracle.RaftException;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.internal.format.FieldSearch;
-import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.internal.command.EntityReadCounters;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableSet;
@@ -17,60 +15,45 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Queues the scan steps of one replica, and runs them with the pauses that the {@link ScanBudget} demands. The scans
- * that have come furthest are <em>active</em> and take turns. The others wait, so that an overloaded shard still
- * finishes some scans and has little work left when the searches stop.
+ * that have run the most steps are <em>active</em> and take turns. The others wait, so that an overloaded shard still
+ * finishes some scans. The queue's capacity is an amount of work, so a slow machine does not refuse more scans.
  */
 public final class ScanQueue {
     private static final int MAX_ACTIVE = 8;
     static final int MAX_STEPS = 256;
 
-    /** The shard is overloaded if a scan has waited this long to become active. It is below the default timeout. */
-    private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(4);
+    /** The number of steps that the queued scans may need in total, if each is as long as the active ones. */
+    private static final int MAX_BACKLOG_STEPS = 400;
 
-    /** The capacity of the queue during an overload. */
-    private static final int OVERLOADED_STEPS = 2;
+    /** After this many refusals, the capacity falls to a quarter, so that little is left when the searches stop. */
+    private static final int OVERLOAD_REFUSALS = 32;
 
-    /** An overload ends after this time without a refusal. A client retries a late refusal within it. */
-    private static final long CALM_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    /** An overload ends after this time without a refusal. */
+    private static final long CALM_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** An overload ends after this time at the latest, because the reduced capacity itself causes refusals. */
-    private static final long MAX_OVERLOAD_NANOS = TimeUnit.SECONDS.toNanos(10);
-
-    /** Pauses are shortened so that each active scan runs within this time, even if very many replicas scan. */
-    private static final long MAX_ROUND_NANOS = TimeUnit.SECONDS.toNanos(3);
+    /** Limits a pause, so that waiting steps get a response before their timeout. */
+    private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
 
     /** Steps run back to back for this long, because each return to the applier has its own delay. */
     private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-    /** A slice counts as at most this long, so that a pause of the JVM does not make the waiting scans time out. */
-    private static final long MAX_WORK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-
-    /** Commands count as running for this long after a batch, and scans after a slice. */
+    /** Commands count as running for this long after a batch. */
     private static final long BUSY_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-    /** For this long, a burst of short scans runs as if there were no commands, so that none is refused. */
-    private static final long BURST_NANOS = TimeUnit.SECONDS.toNanos(3);
-
-    /** A burst queues more than this many steps within a second after a quiet second. */
-    private static final int MIN_BURST_STEPS = 32;
-
-    /** In a burst, each scan that reaches the end of the shard earns this many slices at the higher rate. */
-    private static final int SHORT_SCAN_SLICES = 4;
 
     private record Step(
             FieldSearch search,
+            int earlierSteps,
             long number,
             long sinceNanos,
             long timeoutNanos,
             CompletableFuture<ShardResponse> response) {
-        static final Comparator<Step> FURTHEST_FIRST = Comparator.comparing(
-                        (Step step) -> RowKeys.state(step.search.after()), Arrays::compareUnsigned)
-                .reversed()
-                .thenComparingLong(Step::number);
+        static final Comparator<Step> FURTHEST_FIRST =
+                Comparator.comparingInt(Step::earlierSteps).reversed().thenComparingLong(Step::number);
     }
 
     private final DecidingStateMachine.Environment environment;
@@ -84,14 +67,10 @@ public final class ScanQueue {
     private boolean isRunning;
 
     private long lastNumber;
-    private long overloadEndNanos;
+    private long recentRefusals;
     private long lastRefusalNanos;
     private long busyUntilNanos;
     private long seenBatches;
-    private long lastSliceNanos;
-    private long quietUntilNanos;
-    private long burstEndNanos;
-    private long burstSlices;
 
     /**
      * Creates an empty queue.
@@ -109,33 +88,29 @@ public final class ScanQueue {
         this.budget = budget;
         this.runner = runner;
         this.advice = advice;
-        overloadEndNanos = environment.nanoTime();
-        busyUntilNanos = overloadEndNanos;
-        burstEndNanos = overloadEndNanos;
-        lastSliceNanos = overloadEndNanos - BUSY_NANOS;
+        busyUntilNanos = environment.nanoTime();
     }
 
-    /** Runs, queues or refuses a step. Must be called on the applier thread. */
-    public CompletableFuture<ShardResponse> add(FieldSearch search, Duration timeLeft) {
+    /**
+     * Runs, queues or refuses a step. Must be called on the applier thread.
+     *
+     * @param earlierSteps the number of steps that the same scan has run on this replica
+     */
+    public CompletableFuture<ShardResponse> add(FieldSearch search, int earlierSteps, Duration timeLeft) {
         long nowNanos = environment.nanoTime();
-        Step step = new Step(search, ++lastNumber, nowNanos, timeLeft.toNanos(), new CompletableFuture<>());
+        Step step =
+                new Step(search, earlierSteps, ++lastNumber, nowNanos, timeLeft.toNanos(), new CompletableFuture<>());
         boolean starts;
         synchronized (this) {
             steps.add(step);
             EntityReadCounters.QUEUED_SCANS.increment();
             starts = !isRunning;
             isRunning = true;
-            if (starts && nowNanos - lastSliceNanos >= BUSY_NANOS) {
-                quietUntilNanos = nowNanos;
-                burstSlices = 0;
-            } else if (steps.size() > MIN_BURST_STEPS && nowNanos - quietUntilNanos < BUSY_NANOS) {
-                burstEndNanos = quietUntilNanos + BURST_NANOS;
-            }
         }
         if (nowNanos - lastRefusalNanos >= CALM_NANOS) {
-            overloadEndNanos = nowNanos;
+            recentRefusals = 0;
         }
-        refuseBeyond(overloadEndNanos - nowNanos > 0 ? OVERLOADED_STEPS : MAX_STEPS);
+        takeExcess().forEach(this::refuse);
         if (starts) {
             runSlice();
         }
@@ -145,12 +120,7 @@ public final class ScanQueue {
     private void runSlice() {
         budget.scanning.add(this);
         long beginNanos = environment.nanoTime();
-        lastSliceNanos = beginNanos;
         try {
-            if (isOverdue(beginNanos)) {
-                overloadEndNanos = beginNanos + MAX_OVERLOAD_NANOS;
-                refuseBeyond(OVERLOADED_STEPS);
-            }
             // The count ends the slice in a simulation, where steps take no time.
             int count = 0;
             for (Step step = takeNext(); step != null; step = takeNext()) {
@@ -159,26 +129,24 @@ public final class ScanQueue {
                     break;
                 }
             }
+            take(step -> beginNanos - step.sinceNanos >= step.timeoutNanos / 2).forEach(ScanQueue::postpone);
         } finally {
             environment.schedule(this::endPause, pauseAfter(beginNanos));
         }
     }
 
-    private synchronized long pauseAfter(long beginNanos) {
+    private long pauseAfter(long beginNanos) {
         long nowNanos = environment.nanoTime();
         long batches = budget.batches.sum();
         busyUntilNanos = batches == seenBatches ? busyUntilNanos : nowNanos + BUSY_NANOS;
         seenBatches = batches;
-        boolean isBurst = burstEndNanos - nowNanos > 0 && burstSlices > 0;
-        burstSlices -= isBurst ? 1 : 0;
-        boolean yields = busyUntilNanos - nowNanos > 0 && !isBurst;
-        return Math.min(
-                budget.pauseNanos(Math.min(MAX_WORK_NANOS, nowNanos - beginNanos), yields),
-                MAX_ROUND_NANOS / Math.min(MAX_ACTIVE, steps.size() + 2));
+        return Math.min(MAX_PAUSE_NANOS, budget.pauseNanos(nowNanos - beginNanos, busyUntilNanos - nowNanos > 0));
     }
 
-    private synchronized boolean isOverdue(long nowNanos) {
-        return steps.stream().skip(MAX_ACTIVE).anyMatch(step -> nowNanos - step.sinceNanos >= MAX_WAIT_NANOS);
+    /** Responds without progress. The caller then sends the same step again, with a new timeout. */
+    private static void postpone(Step step) {
+        step.response.complete(ShardResponse.ofValue(FieldSearch.Candidates.CODEC.encode(
+                new FieldSearch.Candidates(List.of(), step.search.after(), List.of()))));
     }
 
     private void run(Step step) {
@@ -186,13 +154,7 @@ public final class ScanQueue {
         if (environment.nanoTime() - step.sinceNanos < step.timeoutNanos) {
             EntityReadCounters.SCAN_STEPS.increment();
             try {
-                ShardResponse response = runner.apply(step.search);
-                step.response.complete(response);
-                if (burstEndNanos - step.sinceNanos > 0
-                        && response.problem() == null
-                        && FieldSearch.Candidates.CODEC.decode(response.value()).next() == null) {
-                    burstSlices += SHORT_SCAN_SLICES;
-                }
+                step.response.complete(runner.apply(step.search));
             } catch (RuntimeException | Error e) {
                 step.response.completeExceptionally(e);
             }
@@ -222,32 +184,47 @@ public final class ScanQueue {
         applier.execute(this::runSlice);
     }
 
-    private void refuseBeyond(int kept) {
-        for (Step step : takeBeyond(kept)) {
-            lastRefusalNanos = environment.nanoTime();
-            EntityReadCounters.REFUSED_SCANS.increment();
-            step.response.completeExceptionally(new RaftException(
-                    RaftException.Kind.OVERLOADED,
-                    RaftException.Certainty.RETRY,
-                    null,
-                    "where: the shard's queue of scans is full; " + advice.apply(step.search),
-                    null));
-        }
+    private void refuse(Step step) {
+        lastRefusalNanos = environment.nanoTime();
+        recentRefusals++;
+        EntityReadCounters.REFUSED_SCANS.increment();
+        step.response.completeExceptionally(new RaftException(
+                RaftException.Kind.OVERLOADED,
+                RaftException.Certainty.RETRY,
+                null,
+                "where: the shard's queue of scans is full; " + advice.apply(step.search),
+                null));
     }
 
-    private synchronized List<Step> takeBeyond(int kept) {
-        List<Step> taken = new ArrayList<>();
-        while (steps.size() > kept) {
-            taken.add(steps.pollLast());
+    /** Removes the steps beyond the capacity. The median active scan shows the length, or in an overload the longest. */
+    private synchronized List<Step> takeExcess() {
+        boolean isOverloaded = recentRefusals >= OVERLOAD_REFUSALS;
+        int length = steps.stream()
+                .skip(isOverloaded ? 0 : MAX_ACTIVE / 2)
+                .findFirst()
+                .map(Step::earlierSteps)
+                .orElse(0);
+        int scans = Math.max(MAX_ACTIVE, MAX_BACKLOG_STEPS / Math.max(1, length));
+        int capacity = Math.min(MAX_STEPS, isOverloaded ? scans / 4 : scans);
+        List<Step> excess = new ArrayList<>();
+        while (steps.size() > capacity) {
+            excess.add(steps.pollLast());
             EntityReadCounters.QUEUED_SCANS.decrement();
         }
+        return excess;
+    }
+
+    private synchronized List<Step> take(Predicate<Step> condition) {
+        List<Step> taken = steps.stream().filter(condition).toList();
+        taken.forEach(steps::remove);
+        EntityReadCounters.QUEUED_SCANS.add(-taken.size());
         return taken;
     }
 
     /** Makes the callers of all queued steps retry. Called when the rows are closed. */
     public void clear() {
         budget.scanning.remove(this);
-        takeBeyond(0)
+        take(step -> true)
                 .forEach(step -> step.response.completeExceptionally(
                         new DecidingStateMachine.DeferredQueryException("the replica was closed during the search")));
     }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Scans on a virtual clock, which each step advances by two milliseconds. */
+/** Scans on a virtual clock, which each step advances, normally by two milliseconds. */
 class ScanQueueTest implements DecidingStateMachine.Environment {
     private static final long MILLI = 1_000_000;
     private static final long SECOND = 1000 * MILLI;
@@ -34,6 +34,7 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
     private final List<Throwable> failures = new ArrayList<>();
     private ScanBudget budget = new ScanBudget(2);
     private boolean hasCommands = true;
+    private long stepNanos = 2 * MILLI;
     private long nowNanos;
     private long workNanos;
     private long lastNumber;
@@ -46,8 +47,8 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
                 task -> schedule(task, 0),
                 budget,
                 search -> {
-                    nowNanos += 2 * MILLI;
-                    workNanos += 2 * MILLI;
+                    nowNanos += stepNanos;
+                    workNanos += stepNanos;
                     budget.batches.add(hasCommands ? 1 : 0);
                     boolean isLast = Integer.parseInt(search.after()) + 1 == search.limit();
                     return ShardResponse.ofValue(FieldSearch.Candidates.CODEC.encode(
@@ -62,9 +63,18 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
     }
 
     private void step(ScanQueue queue, int position, int steps) {
-        var unused = queue.add(searchAt(position, steps), TIMEOUT).whenComplete((response, failure) -> {
+        FieldSearch search = searchAt(position, steps);
+        long sentNanos = nowNanos;
+        var unused = queue.add(search, position, TIMEOUT).whenComplete((response, failure) -> {
             if (failure != null) {
                 failures.add(failure);
+            } else if (nowNanos - sentNanos >= TIMEOUT.toNanos()) {
+                failures.add(new AssertionError("a step timed out"));
+            } else if (search.after()
+                    .equals(FieldSearch.Candidates.CODEC
+                            .decode(response.value())
+                            .next())) {
+                schedule(() -> step(queue, position, steps), MILLI);
             } else if (position + 1 == steps) {
                 finished++;
             } else {
@@ -104,8 +114,19 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
     }
 
     @ParameterizedTest
-    @CsvSource({"1, 100, 4", "4, 100, 2", "16, 100, 1", "1, 8, 1000", "200, 8, 3"})
-    void manyShortOrAFewLongScansSucceed(int replicas, int scans, int steps) {
+    @CsvSource({
+        "1, 100, 4, 2",
+        "4, 100, 5, 2",
+        "16, 100, 1, 2",
+        "1, 8, 1000, 2",
+        "200, 8, 3, 2",
+        "1, 20, 20, 2",
+        "4, 100, 1, 50",
+        "4, 100, 5, 50",
+        "4, 8, 100, 50"
+    })
+    void manyShortOrAFewLongScansSucceed(int replicas, int scans, int steps, int stepMillis) {
+        stepNanos = stepMillis * MILLI;
         for (int replica = 0; replica < replicas; replica++) {
             ScanQueue queue = newQueue();
             IntStream.range(0, scans).forEach(i -> scan(queue, steps, 0));
@@ -114,8 +135,25 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
         assertThat(failures).isEmpty();
     }
 
+    @Test
+    void shortScansSucceedBesideAFewLongOnes() {
+        ScanQueue queue = newQueue();
+        IntStream.range(0, 4).forEach(i -> scan(queue, 1000, 0));
+        IntStream.range(0, 100).forEach(i -> scan(queue, 2, 10 * SECOND));
+        drain();
+        assertThat(failures).isEmpty();
+    }
+
+    @Test
+    void onlyTheExcessOfLongScansIsRefused() {
+        ScanQueue queue = newQueue();
+        IntStream.range(0, 12).forEach(i -> scan(queue, 200, 0));
+        drain();
+        assertThat(finished).isGreaterThanOrEqualTo(8);
+    }
+
     @ParameterizedTest
-    @CsvSource({"9, 3", "9, 40", "20, 15", "20, 17", "20, 60", "500, 30"})
+    @CsvSource({"9, 5", "9, 40", "20, 15", "20, 17", "20, 60", "500, 30"})
     void anOverloadedShardFinishesSomeScansAndLeavesLittleBacklog(int perSecond, int seconds) {
         ScanQueue queue = newQueue();
         IntStream.range(0, perSecond * seconds).forEach(i -> scan(queue, 200, i * SECOND / perSecond));
@@ -130,7 +168,7 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
 
         started -= failures.size();
         failures.clear();
-        IntStream.range(0, 100).forEach(i -> scan(queue, 1, SECOND));
+        IntStream.range(0, 100).forEach(i -> scan(queue, 1, 2 * SECOND));
         drain();
         assertThat(failures).as("after the overload").isEmpty();
     }
@@ -146,8 +184,8 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
     @Test
     void aStepIsSkippedAfterItsTimeout() {
         ScanQueue queue = newQueue();
-        assertThat(queue.add(searchAt(0, 2), TIMEOUT)).isCompleted();
-        var unused = queue.add(searchAt(0, 2), Duration.ofMillis(1));
+        assertThat(queue.add(searchAt(0, 2), 0, TIMEOUT)).isCompleted();
+        var unused = queue.add(searchAt(0, 2), 0, Duration.ofMillis(1));
         nowNanos += MILLI;
         drain();
         assertThat(workNanos).isEqualTo(2 * MILLI);
@@ -157,8 +195,8 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
     void closingFailsTheQueuedSteps() {
         long before = EntityReadCounters.QUEUED_SCANS.sum();
         ScanQueue queue = newQueue();
-        assertThat(queue.add(searchAt(0, 2), TIMEOUT)).isCompleted();
-        var queued = queue.add(searchAt(0, 2), TIMEOUT);
+        assertThat(queue.add(searchAt(0, 2), 0, TIMEOUT)).isCompleted();
+        var queued = queue.add(searchAt(0, 2), 0, TIMEOUT);
         assertThat(EntityReadCounters.QUEUED_SCANS.sum()).isEqualTo(before + 1);
 
         queue.clear();

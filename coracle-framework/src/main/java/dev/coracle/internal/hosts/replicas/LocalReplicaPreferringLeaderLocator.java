@@ -93,7 +93,7 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
 
     /**
      * Serves a stale query from the local replica. The result is decoded like a remote one, so that the application's
-     * code cannot block the replica. After a failure, the query goes to the leader.
+     * code cannot block the replica. After a failure, the query goes to the leader, unless it is a refused scan.
      */
     private <R extends @Nullable Object> void queryLocally(
             RaftMemberComponents<?, R, ?> local, byte[] query, RetryingRequest<?> attempt) {
@@ -106,8 +106,12 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
                         ReplyCallbackFactory.<R>of(
                                 result -> decoder.decode(
                                         attempt, LeaderTaskCodec.result(task, result, lifecycle.name()), RawNode.NONE),
-                                failure -> attempt.failed(ReplyCallbackFactory.failure(
-                                        Failure.Kind.NO_LEADER, QueryTask.FAILED_LOCALLY + failure.text()))));
+                                failure -> attempt.failed(
+                                        failure.kind() == Failure.Kind.OVERLOADED
+                                                ? failure
+                                                : ReplyCallbackFactory.failure(
+                                                        Failure.Kind.NO_LEADER,
+                                                        QueryTask.FAILED_LOCALLY + failure.text()))));
     }
 
     /**
