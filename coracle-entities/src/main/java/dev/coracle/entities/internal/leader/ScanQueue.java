@@ -33,7 +33,7 @@ public final class ScanQueue {
     /** After this many refusals, the capacity falls to a quarter, so that little is left when the searches stop. */
     private static final int OVERLOAD_REFUSALS = 32;
 
-    /** An overload ends after this time without a refusal. */
+    /** An overload ends when the queue is almost empty, and has refused nothing for this long. */
     private static final long CALM_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /** Limits a pause, so that waiting steps get a response before their timeout. */
@@ -106,9 +106,9 @@ public final class ScanQueue {
             EntityReadCounters.QUEUED_SCANS.increment();
             starts = !isRunning;
             isRunning = true;
-        }
-        if (nowNanos - lastRefusalNanos >= CALM_NANOS) {
-            recentRefusals = 0;
+            if (steps.size() <= 2 && nowNanos - lastRefusalNanos >= CALM_NANOS) {
+                recentRefusals = 0;
+            }
         }
         takeExcess().forEach(this::refuse);
         if (starts) {

@@ -174,6 +174,15 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
     }
 
     @Test
+    void aSlowMachineAlsoShedsItsBacklog() {
+        stepNanos = 50 * MILLI;
+        ScanQueue queue = newQueue();
+        IntStream.range(0, 240).forEach(i -> scan(queue, 50, i * SECOND / 20));
+        drain();
+        assertThat(finished).isBetween(1, 3);
+    }
+
+    @Test
     void aLastingFloodOfShortScansGetsOnlyItsShare() {
         ScanQueue queue = newQueue();
         IntStream.range(0, 30_000).forEach(i -> scan(queue, 2, i * 4 * MILLI));
