@@ -26,6 +26,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** The classes and declarations of one release of a {@link HistoryModel}. The outer record has every role. */
 @SuppressWarnings("unchecked") // The generated classes are known only at run time.
@@ -252,8 +253,11 @@ public final class HistoryRelease {
     private Object build(Part part, int release, Map<Integer, Long> value) {
         Version version = model.version(release, part);
         if (part == Part.COLOR) {
-            return classes.get(nameOf(part, release))
-                    .getEnumConstants()[version.fields().indexOf(version.withId(value.get(HistoryModel.COLOR)))];
+            String name = version.withId(value.get(HistoryModel.COLOR)).name();
+            return Stream.of(classes.get(nameOf(part, release)).getEnumConstants())
+                    .filter(constant -> constant.toString().equals(name))
+                    .findAny()
+                    .orElseThrow(() -> new IllegalArgumentException("an inexact copy lacks the constant " + name));
         }
         return create(
                 nameOf(part, release),

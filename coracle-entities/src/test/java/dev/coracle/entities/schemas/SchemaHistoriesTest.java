@@ -52,7 +52,8 @@ class SchemaHistoriesTest {
             new HistoryRun(seed, folder.resolve(seed + ".schema")).run();
             return false;
         } catch (AssertionError | IOException | RuntimeException failure) {
-            System.out.println("Seed " + seed + " has failed: " + failure);
+            System.out.println("Seed " + seed + " has failed:");
+            failure.printStackTrace(System.out);
             return true;
         }
     }
