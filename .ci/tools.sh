@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # A part of .ci/run: finds or installs what the steps use.
 
-tools_found=0
-
 # The home of the JDK of version $1, empty if there is none.
 jdk() {
     local variable=JAVA_HOME_$1 home
@@ -14,11 +12,11 @@ jdk() {
     done
 }
 
-# Installs Debian's packages where that may be done.
+# Installs Debian's packages where that may be done. The lock makes a step wait for a job that is installing other packages.
 try_to_install() {
     if [[ $EUID == 0 ]] && command -v apt-get >/dev/null; then
-        { apt-get -qq update && DEBIAN_FRONTEND=noninteractive timeout 300 \
-            apt-get -qq install -y --no-install-recommends "$@"; } </dev/null >/dev/null 2>&1 || true
+        { flock 9 && apt-get -qq update && DEBIAN_FRONTEND=noninteractive timeout 300 \
+            apt-get -qq install -y --no-install-recommends "$@"; } </dev/null >/dev/null 2>&1 9<.ci/tools.sh || true
     fi
 }
 
@@ -45,15 +43,26 @@ has_go() {
     [[ -x /usr/lib/go-1.19/bin/go && -d /usr/share/gocode/src/go.etcd.io/etcd/contrib/raftexample ]]
 }
 
-# What the tests of mixed clusters and torture use besides Java. They do without what is missing, and say so, too.
-find_tools() {
-    ((!tools_found++)) || return 0
-    has_go || try_to_install golang-1.19-go golang-etcd-server-dev
-    has_go || echo ".ci/run: SKIPPED: mixed clusters with Go, which need golang-1.19-go and golang-etcd-server-dev"
-    has protoc || try_to_install protobuf-compiler
-    has protoc cargo || echo ".ci/run: SKIPPED: mixed clusters with Rust, which need protobuf-compiler and cargo"
-    # The commands of the guides for operators.
-    has openssl curl || try_to_install openssl curl
+# The tutorials' tests run the curl commands of the manual.
+find_curl() {
+    has curl || try_to_install curl
+}
+
+find_site_tools() {
+    python3 -c 'import ensurepip' 2>/dev/null || try_to_install python3-venv
+}
+
+find_fault_tools() {
+    local tools=(strace mkfs.ext4 mount unshare nsenter ip tc ss perl)
+    has "${tools[@]}" || try_to_install strace e2fsprogs mount util-linux iproute2 perl-base
+    has "${tools[@]}" || echo ".ci/run: some of ${tools[*]} are missing, and with them some faults of torture"
+}
+
+# The tools of the long tests that are not tagged every-commit. A test whose tool is missing skips itself.
+find_long_test_tools() {
+    find_curl
+    find_fault_tools
+    has openssl || try_to_install openssl
     has chromium chromedriver || try_to_install chromium chromium-driver
     has chromium chromedriver || echo ".ci/run: SKIPPED: the status page in a browser, which needs chromium and chromium-driver"
     python3 -m pip --version >/dev/null 2>&1 || try_to_install python3-pip
@@ -61,20 +70,23 @@ find_tools() {
     has promtool || try_to_install promtool
     has promtool || unpack_promtool
     has promtool || echo ".ci/run: SKIPPED: the tests of the alert rules, which need promtool"
-    local tools=(strace mkfs.ext4 mount unshare nsenter ip tc ss perl)
-    has "${tools[@]}" || try_to_install strace e2fsprogs mount util-linux iproute2 perl-base
-    has "${tools[@]}" || echo ".ci/run: some of ${tools[*]} are missing, and with them some faults of torture"
 }
 
 # Builds the Go and the Rust members into the caches that their tests use. Fails if one whose tools are there cannot be built.
 # The builds yield to the tests, but not to the other jobs, since the long tests wait for them.
 build_peers() {
-    find_tools
+    has_go || try_to_install golang-1.19-go golang-etcd-server-dev
     if has_go; then
         GO111MODULE=off GOPATH=/usr/share/gocode nice -n 10 /usr/lib/go-1.19/bin/go build -o /dev/null \
             go.etcd.io/etcd/contrib/raftexample || return 1
+    else
+        echo ".ci/run: SKIPPED: mixed clusters with Go, which need golang-1.19-go and golang-etcd-server-dev"
     fi
+    ((!for_commit)) || return 0
+    has protoc || try_to_install protobuf-compiler
     if has protoc cargo; then
         (cd coracle-server/src/test/rust/raftify-memstore && PATH=$PATH:~/.cargo/bin timeout 2400 nice -n 10 cargo build --quiet --locked)
+    else
+        echo ".ci/run: SKIPPED: mixed clusters with Rust, which need protobuf-compiler and cargo"
     fi
 }
