@@ -115,8 +115,9 @@ final class PoisonRequestScenario<C, R extends @Nullable Object> {
         if (!operator.isHealthy() || leader < 0 || voters() < 2) {
             return;
         }
+        // A member that has not yet learned of its removal runs the same code, and may get the trial call.
         List<SimProcess> members = IntStream.range(0, processes.hosts())
-                .filter(operator::isMember)
+                .filter(processes::isUp)
                 .mapToObj(processes::process)
                 .toList();
         if (random.nextBoolean()) {
