@@ -13,12 +13,18 @@ import dev.coracle.RaftHost;
 import dev.coracle.RaftStatus;
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
+import dev.coracle.StoppedHost;
+import dev.coracle.StoppedMember;
 import dev.coracle.World;
 import dev.coracle.node.StorageException;
 import dev.coracle.testkit.internal.application.RegisterStateMachine;
 import dev.coracle.testkit.internal.world.SimProcess;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -94,6 +100,18 @@ class AfterAutomaticRemovalTest {
                     raft::remove,
                     raft.stopped());
         }
+
+        @Override
+        void backUp(OutputStream out, World world) throws Exception {
+            try (StoppedMember member = StoppedMember.open(DATA, null, world)) {
+                member.backup(out);
+            }
+        }
+
+        @Override
+        void restore(InputStream backup, World world) throws Exception {
+            StoppedMember.restore(backup, DATA, null, world);
+        }
     }
 
     @Nested
@@ -125,6 +143,18 @@ class AfterAutomaticRemovalTest {
                     host::remove,
                     host.stopped());
         }
+
+        @Override
+        void backUp(OutputStream out, World world) throws Exception {
+            try (StoppedHost host = StoppedHost.open(DATA, world)) {
+                host.backup(out);
+            }
+        }
+
+        @Override
+        void restore(InputStream backup, World world) throws Exception {
+            StoppedHost.restore(DATA, world, StoppedHost.Source.host(backup));
+        }
     }
 
     private abstract static class Scenarios {
@@ -146,6 +176,10 @@ class AfterAutomaticRemovalTest {
         }
 
         abstract Machine launch(String address, Settings settings, World world) throws StartException, StorageException;
+
+        abstract void backUp(OutputStream out, World world) throws Exception;
+
+        abstract void restore(InputStream backup, World world) throws Exception;
 
         @AfterEach
         void close() {
@@ -344,6 +378,28 @@ class AfterAutomaticRemovalTest {
             world.run(WAIT);
             assertThat(problems(0)).isEmpty();
             assertThat(problems(6)).isEmpty();
+        }
+
+        @Test
+        void aRestoredBackupCanReuseAFoundersAddress() throws Exception {
+            form(4);
+            world.kill(0);
+            awaitVoters(1, 2, 3);
+            ByteArrayOutputStream backup = new ByteArrayOutputStream();
+            backUp(backup, world.boot(world.host(0)).world());
+            world.crash(0);
+            world.host(0).replaceDisk();
+            restore(
+                    new ByteArrayInputStream(backup.toByteArray()),
+                    world.boot(world.host(0)).world());
+            world.kill(0);
+
+            settings.get(0).founders = addresses();
+            start(0);
+            awaitVoters(0);
+            world.run(WAIT);
+            assertThat(problems(0)).isEmpty();
+            assertThat(problems(1)).isEmpty();
         }
 
         @Test

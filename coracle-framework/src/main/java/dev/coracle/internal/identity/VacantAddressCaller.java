@@ -3,6 +3,7 @@ package dev.coracle.internal.identity;
 import dev.coracle.Caller;
 import dev.coracle.World;
 import dev.coracle.internal.directory.ClusterIdentityFile;
+import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.identity.BootstrapProbeResult.Empty;
 import dev.coracle.internal.identity.BootstrapProbeResult.InCluster;
@@ -112,12 +113,14 @@ public final class VacantAddressCaller implements AutoCloseable {
         emptyProbes.remove(address);
         if (result instanceof InCluster other
                 && other.configuration().clusterName().equals(settings.clusterName)) {
-            // Either a removed member that may reach none of the peers that it knows, or perhaps a second cluster.
-            CompletableFuture<Long> member =
-                    other.clusterId() == directory.member().clusterId()
-                            ? contacts.memberAt(address)
-                            : CompletableFuture.completedFuture(FIRST_ID);
-            return member.thenApply(id -> isRemoved.test(id) ? id : RawNode.NONE);
+            if (other.clusterId() == directory.member().clusterId()) {
+                // A removed member may reach none of the peers that it knows.
+                return contacts.memberAt(address).thenApply(id -> isRemoved.test(id) ? id : RawNode.NONE);
+            }
+            // Another cluster may have been bootstrapped by mistake, but a restore is deliberate.
+            if (!ClusterIds.isRestored(other.clusterId()) && isRemoved.test(FIRST_ID)) {
+                return CompletableFuture.completedFuture(FIRST_ID);
+            }
         }
         return CompletableFuture.completedFuture(RawNode.NONE);
     }
