@@ -302,8 +302,9 @@ public final class BootstrapDiscovery implements AutoCloseable {
         }
         if (settings.removeLostAfter != null && !survey.clusters().isEmpty()) {
             waitFor("an operator, since its cluster still runs, but at none of " + settings.name("founders") + ": "
-                    + survey.clusters() + ". To rejoin it, start one of the founders with " + settings.name("join")
-                    + " set to such a member. To bootstrap a separate, empty cluster, set "
+                    + survey.clusters() + ". To rejoin it, replace that setting on one founder with "
+                    + settings.name("join")
+                    + ", set to such a member. To bootstrap a separate, empty cluster, set "
                     + settings.name("ignoreCluster") + " to \""
                     + survey.clusters().keySet().iterator().next() + "\" on all founders");
             return null;
