@@ -45,6 +45,9 @@ public final class ScanQueue {
     /** Commands count as running for this long after a batch. */
     private static final long BUSY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** A caller needs about this multiple of the time of one decoding to receive, convert and compare a state. */
+    static final int CALLER_DECODINGS = 7;
+
     private record Step(
             FieldSearch search,
             int earlierSteps,
@@ -71,6 +74,9 @@ public final class ScanQueue {
     private long lastRefusalNanos;
     private long busyUntilNanos;
     private long seenBatches;
+
+    /** The estimated time that callers need for the responses of the current slice. */
+    private long callerNanos;
 
     /**
      * Creates an empty queue.
@@ -117,15 +123,27 @@ public final class ScanQueue {
         return step.response;
     }
 
+    /**
+     * Counts a caller's work on the running step's response, by timing a decoding of the states that it must compare.
+     * That work delays the results of the caller's commands, and scans would pile up there instead of in this queue.
+     */
+    void chargeForCaller(Runnable decoding) {
+        long beginNanos = environment.nanoTime();
+        decoding.run();
+        callerNanos += CALLER_DECODINGS * (environment.nanoTime() - beginNanos);
+    }
+
     private void runSlice() {
         budget.scanning.add(this);
+        callerNanos = 0;
         long beginNanos = environment.nanoTime();
         try {
             // The count ends the slice in a simulation, where steps take no time.
             int count = 0;
             for (Step step = takeNext(); step != null; step = takeNext()) {
                 run(step);
-                if (++count == MAX_ACTIVE || environment.nanoTime() - beginNanos >= SLICE_NANOS) {
+                if (++count == MAX_ACTIVE
+                        || Math.max(environment.nanoTime() - beginNanos, callerNanos) >= SLICE_NANOS) {
                     break;
                 }
             }
@@ -140,7 +158,11 @@ public final class ScanQueue {
         long batches = budget.batches.sum();
         busyUntilNanos = batches == seenBatches ? busyUntilNanos : nowNanos + BUSY_NANOS;
         seenBatches = batches;
-        return Math.min(MAX_PAUSE_NANOS, budget.pauseNanos(nowNanos - beginNanos, busyUntilNanos - nowNanos > 0));
+        // The replica and the callers work in parallel, so the slower side determines the pace.
+        long ownNanos = nowNanos - beginNanos;
+        long workNanos = Math.max(ownNanos, callerNanos);
+        return Math.min(
+                MAX_PAUSE_NANOS, workNanos - ownNanos + budget.pauseNanos(workNanos, busyUntilNanos - nowNanos > 0));
     }
 
     /** Responds without progress. The caller then sends the same step again, with a new timeout. */

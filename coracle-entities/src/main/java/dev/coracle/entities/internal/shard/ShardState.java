@@ -31,17 +31,14 @@ import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import dev.coracle.entities.internal.services.UnitTestShardEnvironment;
 import dev.coracle.raft.Check;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The replicated state of one shard replica. Applying a log entry runs no application code, and makes a single write to
@@ -59,7 +56,7 @@ public final class ShardState {
     private final RowStore rows;
     private final CrossShardPoisonJobTracker hostSuspects;
     private final ScanBudget scanBudget;
-    private final FieldSearchDispatcher searches;
+    final FieldSearchDispatcher searches;
 
     // These fields are assigned only by setEnvironment, before the replica starts.
     ShardBatchBuilder batcher;
@@ -67,9 +64,6 @@ public final class ShardState {
     StateChangeFeed changes;
     ShardTaskRunner tasks;
     private DecidingStateMachine.Environment environment;
-
-    /** Null in a unit test, where scans run immediately. */
-    private @Nullable ScanQueue scans;
 
     /** A cached copy of the shard's metadata row. */
     private volatile ShardMetadata metadata = ShardMetadata.NONE;
@@ -104,13 +98,8 @@ public final class ShardState {
     }
 
     void setApplier(Executor applier, Function<FieldSearch, ShardResponse> runner) {
-        scans = new ScanQueue(environment, applier, scanBudget, runner, search -> indexes.explainScan(search.field()));
-    }
-
-    CompletableFuture<ShardResponse> search(FieldSearch search, Duration timeLeft) {
-        return scans == null
-                ? CompletableFuture.completedFuture(searches.run(search))
-                : searches.dispatch(search, timeLeft, scans);
+        searches.setQueue(
+                new ScanQueue(environment, applier, scanBudget, runner, search -> indexes.explainScan(search.field())));
     }
 
     public ShardMetadata head() {
@@ -131,9 +120,7 @@ public final class ShardState {
 
     void close() {
         hostSuspects.note(group, ShardCountersAndCursors.NONE);
-        if (scans != null) {
-            scans.clear();
-        }
+        searches.clear();
     }
 
     void apply(ShardRequest input, Effects<ShardRequest> effects) {
