@@ -13,7 +13,7 @@ public enum Consistency {
      * three quarters of an election timeout after the last round trip, during which no other member can become leader.
      * A read on a follower still needs a round trip to the leader.
      *
-     * <p>Without a valid lease, the read behaves like {@link #LINEARIZABLE} and starts a new lease. This happens on the
+     * <p>Without a valid lease, the leader first contacts a majority, which starts a new lease. This happens on the
      * first read, after a period without lease reads, after a membership change, and after an attempted leadership
      * transfer. While leases are in use, a crashed leader is replaced only after a full election timeout.
      *
