@@ -108,6 +108,7 @@ final class FakeRaftify implements AutoCloseable {
     private long sequence;
     private boolean compacts = true;
     private boolean forgetsEarly;
+    private boolean keepsLeader;
     private boolean mute;
     private int asked;
     private boolean closed;
@@ -135,7 +136,7 @@ final class FakeRaftify implements AutoCloseable {
                 .addService(service())
                 .build()
                 .start();
-        var unused = loop.scheduleAtFixedRate(() -> turn(raw::tick), TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
+        var unused = loop.scheduleAtFixedRate(() -> turn(this::tick), TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private static int port(String address) {
@@ -165,6 +166,12 @@ final class FakeRaftify implements AutoCloseable {
     /** Keeps the whole log from now on: raftify cuts it with each change of the members. */
     FakeRaftify withoutCompaction() {
         turn(() -> compacts = false);
+        return this;
+    }
+
+    /** Neither campaigns nor votes from now on, so that late heartbeats cannot depose the leader. */
+    FakeRaftify keepingLeader() {
+        turn(() -> keepsLeader = true);
         return this;
     }
 
@@ -229,8 +236,9 @@ final class FakeRaftify implements AutoCloseable {
     /** Changes a member, and waits until it is applied here. */
     void change(ConfChangeType type, long member, String where) {
         CompletableFuture<Entry> done = new CompletableFuture<>();
-        turn(() -> change(
-                new ChangeConfigArgs(List.of(where), List.of(new ConfChangeSingle(type, member))), done::complete));
+        ChangeConfigArgs args = new ChangeConfigArgs(List.of(where), List.of(new ConfChangeSingle(type, member)));
+        // A joiner may have repeated its own change, which is then still under way.
+        Await.until("it takes the change", () -> get(() -> change(args, done::complete)));
         done.orTimeout(Cluster.PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
     }
 
@@ -261,6 +269,12 @@ final class FakeRaftify implements AutoCloseable {
     }
 
     // ---- the loop
+
+    private void tick() {
+        if (!keepsLeader || leads()) {
+            raw.tick();
+        }
+    }
 
     private void ready() {
         while (raw.hasReady()) {
@@ -404,10 +418,10 @@ final class FakeRaftify implements AutoCloseable {
         raw.propose(List.of(new Entry(0, 0, EntryType.NORMAL, data, Bincode.encodeU64(number))));
     }
 
-    /** Proposes a change as the leader; forgets whoever asked while another one is under way. */
-    private void change(ChangeConfigArgs args, Consumer<Entry> sender) {
+    /** Proposes a change as the leader. While another one is under way, forgets whoever asked and returns false. */
+    private boolean change(ChangeConfigArgs args, Consumer<Entry> sender) {
         if (pendingChange > appliedIndex) {
-            return;
+            return false;
         }
         List<InetSocketAddress> addresses = new ArrayList<>();
         args.addrs().forEach(each -> addresses.add(SocketAddresses.parse(each)));
@@ -428,6 +442,7 @@ final class FakeRaftify implements AutoCloseable {
                 }
             }
         }
+        return true;
     }
 
     // ---- the service
@@ -447,7 +462,9 @@ final class FakeRaftify implements AutoCloseable {
     private ServerServiceDefinition service() {
         ServerServiceDefinition.Builder service = ServerServiceDefinition.builder("raft_service.RaftService");
         add(service, "SendMessage", RaftRsCodec.INSTANCE.messages(), Empty.CODEC, (message, call) -> {
-            raw.step(message);
+            if (!keepsLeader || !(message instanceof Message.VoteRequest)) {
+                raw.step(message);
+            }
             call.answer(new Empty());
         });
         add(service, "RequestId", RequestIdArgs.CODEC, RequestIdResponse.CODEC, this::requestId);

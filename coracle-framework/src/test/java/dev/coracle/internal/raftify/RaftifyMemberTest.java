@@ -224,12 +224,16 @@ class RaftifyMemberTest {
 
     @Test
     void whoIsRemovedAndNeverToldEndsAllTheSame() throws Exception {
-        FakeRaftify one = raftify();
+        FakeRaftify one = raftify().keepingLeader();
         Raft<String, Long, Journal> two = join("b", one);
-        Raft<String, Long, Journal> three = join("c", one);
-        three.propose("a").join();
-        // Like raftify, it drops a change while another one is under way.
-        Await.until("all vote", () -> one.configuration().voters().size() == 3);
+        // Without this voter, the forgotten member could win an election before its removal is committed.
+        FakeRaftify other = raftify(
+                        3, Cluster.freeAddresses(1).get(0), Map.of(1L, one.address(), 2L, two.raftAddress()))
+                .keepingLeader();
+        one.change(ConfChangeType.ADD_NODE, 3, other.address());
+        Raft<String, Long, Journal> four = join("c", one);
+        four.propose("a").join();
+        Await.until("all vote", () -> one.configuration().voters().size() == 4);
         one.forgetEarly();
         one.change(ConfChangeType.REMOVE_NODE, 2, two.raftAddress());
         assertThat(endOf(two)).isEqualTo(StopReason.Kind.REMOVED);
@@ -237,7 +241,7 @@ class RaftifyMemberTest {
         // Its own log says nothing of it: the next start finds out again, and the directory is not given up.
         Raft<String, Long, Journal> again = cluster.start("b", builder -> builder.raftAddress(two.raftAddress()));
         assertThat(endOf(again)).isEqualTo(StopReason.Kind.REMOVED);
-        assertThat(three.propose("b").join()).isEqualTo(2);
+        assertThat(four.propose("b").join()).isEqualTo(2);
     }
 
     @Test
