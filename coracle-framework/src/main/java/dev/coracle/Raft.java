@@ -692,9 +692,9 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     }
 
     /**
-     * Stops this member and blocks until it is down. A leader first transfers its leadership, which takes at most one
-     * election timeout or request timeout. In-flight requests fail because the member has stopped; if they are already
-     * in the log, their outcome is unknown.
+     * Stops this member and blocks until it is down. A leader first transfers its leadership, which takes about one
+     * election timeout at most. In-flight requests fail because the member has stopped; if they are already in the log,
+     * their outcome is unknown.
      *
      * <p>This method waits up to five seconds for a running call to the state machine to return, and up to five seconds
      * for a snapshot that is being written. If the state machine is still busy after that, it cannot be used for a new
