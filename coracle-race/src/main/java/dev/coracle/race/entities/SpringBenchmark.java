@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.ToDoubleFunction;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -47,8 +48,8 @@ final class SpringBenchmark {
         }
     }
 
-    /** Runs each load on the entities, and its {@link WebLoad#baseline} on the other service. */
-    void compare(SpringService entities, SpringService baseline, String baselineName)
+    /** Runs each load on the entities, and its {@code counterpart} on the other service. */
+    void compare(SpringService entities, SpringService baseline, UnaryOperator<WebLoad> counterpart, String heading)
             throws IOException, InterruptedException, BenchmarkFailedException {
         List<Map<WebLoad, Sample>> ours = new ArrayList<>();
         List<Map<WebLoad, Sample>> theirs = new ArrayList<>();
@@ -57,7 +58,7 @@ final class SpringBenchmark {
             theirs.add(new EnumMap<>(WebLoad.class));
             for (WebLoad load : WebLoad.values()) {
                 ours.get(turn).put(load, wrk.run(entities, load, options.turn()));
-                if (load.baseline() == load) {
+                if (counterpart.apply(load) == load) {
                     theirs.get(turn).put(load, wrk.run(baseline, load, options.turn()));
                 }
             }
@@ -65,10 +66,9 @@ final class SpringBenchmark {
         MarkdownTable table = new MarkdownTable(
                 List.of("load"), List.of("requests/s", "p99 in ms", "CPU per request in us", "failed", "ratio"));
         for (WebLoad load : WebLoad.values()) {
-            table.add(List.of(load.title), figures(samples(ours, load), samples(theirs, load.baseline())));
+            table.add(List.of(load.title), figures(samples(ours, load), samples(theirs, counterpart.apply(load))));
         }
-        out.printf(
-                "%nEntities / %s, whose controller always blocks and whose reads are never stale:%n%n", baselineName);
+        out.printf("%nEntities / %s:%n%n", heading);
         table.print(out);
     }
 

@@ -99,7 +99,7 @@ public final class SpringBenchmarkCommand implements Callable<Integer> {
             SpringService other = new SpringService(processes, jvmOptions);
             other.startOnEntities(jars);
             benchmark.warmUp(other);
-            benchmark.compare(entities, other, "the other build");
+            benchmark.compare(entities, other, load -> load, "the other build");
             benchmark.countWakeUps(other, "the other build");
             benchmark.countWakeUps(entities, "this build");
         } else {
@@ -108,7 +108,11 @@ public final class SpringBenchmarkCommand implements Callable<Integer> {
                 SpringService sql = new SpringService(processes, jvmOptions);
                 sql.startOnPostgres(database);
                 benchmark.warmUp(sql);
-                benchmark.compare(entities, sql, "PostgreSQL");
+                benchmark.compare(
+                        entities,
+                        sql,
+                        WebLoad::baseline,
+                        "PostgreSQL, whose controller always blocks and whose reads are never stale");
                 benchmark.countWakeUps(entities, "this build");
             }
         }
