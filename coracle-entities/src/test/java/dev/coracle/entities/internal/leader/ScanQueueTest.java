@@ -167,22 +167,36 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
         assertThat(pauseAfterStepOfShard(false)).isGreaterThan(pauseAfterStepOfShard(true));
     }
 
+    @Test
+    void aStepLeavesAbout64KibToTheCaller() {
+        FieldSearch.Candidates candidates = runStepOfShard(false, 100);
+        assertThat(candidates.states()).hasSize(32);
+        assertThat(candidates.next()).isNotNull();
+    }
+
     private long pauseAfterStepOfShard(boolean isComparable) {
+        runStepOfShard(isComparable, 1);
+        return events.remove().nanos - nowNanos;
+    }
+
+    /** Runs one step on a shard whose states have slightly more than 2 KiB each. */
+    private FieldSearch.Candidates runStepOfShard(boolean isComparable, int states) {
         InMemoryShard shard = ShardAccess.withSchemas(new InMemoryShard(Orders.type(1), "orders/0"), 10);
-        long schema = shard.state().schemas.own.state.schema.id;
-        byte[] order = shard.state()
-                .schemas
-                .own
-                .state
-                .plain
-                .encode(new Orders.V1.Order(Orders.Status.PAYING, Optional.empty(), 5, 0));
+        var codec = shard.state().schemas.own.state;
+        long schema = codec.schema.id;
+        Orders.Customer customer = new Orders.Customer("c".repeat(2048));
+        byte[] order = codec.plain.encode(new Orders.V1.Order(Orders.Status.PAYING, Optional.of(customer), 5, 0));
         byte[] row = RowValueFormats.STATE.encode(new RowValueFormats.State(1, SchemaTaggedValue.byId(schema, order)));
-        ((RowStore) ShardAccess.rowsOf(shard)).write(List.of(new Batch.Write(RowKeys.state("k"), row)));
+        ((RowStore) ShardAccess.rowsOf(shard))
+                .write(IntStream.range(0, states)
+                        .mapToObj(i -> new Batch.Write(RowKeys.state("k" + i), row))
+                        .toList());
         shard.setEnvironment(this);
         shard.setApplier(Runnable::run);
         FieldSearch search = new FieldSearch("amount", 1, "", 1, isComparable ? List.of(schema) : List.of(), schema);
-        assertThat(shard.queryAsync(search, TIMEOUT)).isCompleted();
-        return events.remove().nanos - nowNanos;
+        var response = shard.queryAsync(search, TIMEOUT).toCompletableFuture();
+        assertThat(response).isCompleted();
+        return FieldSearch.Candidates.CODEC.decode(response.join().orThrow());
     }
 
     @Test
