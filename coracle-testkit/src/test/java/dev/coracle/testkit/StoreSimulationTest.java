@@ -26,7 +26,8 @@ import org.junit.jupiter.api.Test;
 @Tag("jdk")
 @Tag("slow")
 class StoreSimulationTest {
-    private static final int SEEDS = SeedRange.FULL ? 4 : 2;
+    /** In a single seed, half of the calls can fail, so a smaller sample would not show the usual share. */
+    private static final int SEEDS = 8;
 
     /** Why some public calls are no operations of the simulation. */
     private static final Map<String, List<String>> REASONS = Map.of(
