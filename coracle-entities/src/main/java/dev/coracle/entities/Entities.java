@@ -129,7 +129,7 @@ public interface Entities<S> {
         /**
          * Lists the matching entities in the order of their keys, as {@link Entities#list} does. Without a complete
          * index, each shard is scanned in several requests, and the timeout applies to each of them. Cancelling the
-         * future stops the scan. If a shard's queue of scans is full, the future fails with a {@code RaftException} of
+         * future stops the scan. If a queue of scans is full, the future fails with a {@code RaftException} of
          * kind {@code OVERLOADED}.
          *
          * @param after the key after which the page starts, or an empty string for the first page

@@ -23,11 +23,11 @@ final class EntityReadMeters {
                                         "coracle.entities.scans.refused",
                                         EntityReadCounters.REFUSED_SCANS,
                                         LongAdder::sum)
-                                .description("Scan steps that a shard refused because its queue was full.")
+                                .description("Scans that were refused because a queue was full.")
                                 .tags(tags)
                                 .register(registry),
                         Gauge.builder("coracle.entities.scans.queued", EntityReadCounters.QUEUED_SCANS::sum)
-                                .description("Scan steps that wait in the shards' queues.")
+                                .description("Scans in the queues of shards and callers.")
                                 .tags(tags)
                                 .register(registry),
                         Gauge.builder("coracle.entities.waits", EntityReadCounters.PENDING_WAITS::sum)

@@ -33,6 +33,11 @@ public final class EntityShardRouter {
         default <S> CompletableFuture<S> await(EntityWait<S> wait) {
             throw new UnsupportedOperationException("this connection only sends requests");
         }
+
+        /** Returns null in a unit test, where a search compares the states immediately. */
+        default @Nullable ComparisonQueue comparisons() {
+            return null;
+        }
     }
 
     private record ClusterShard(RaftClient<ShardRequest, ShardResponse> client) implements Shard {
@@ -51,6 +56,13 @@ public final class EntityShardRouter {
             Object key = List.of(ShardWaiters.class, wait.read().schema());
             return ((ShardWaiters) ClientEnvironment.of(client).attachment(key, () -> new ShardWaiters(client)))
                     .add(wait);
+        }
+
+        @Override
+        public ComparisonQueue comparisons() {
+            ClientEnvironment environment = ClientEnvironment.of(client);
+            return (ComparisonQueue)
+                    environment.attachment(ComparisonQueue.class, () -> new ComparisonQueue(environment));
         }
     }
 

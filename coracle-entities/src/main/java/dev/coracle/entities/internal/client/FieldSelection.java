@@ -13,10 +13,12 @@ import dev.coracle.entities.internal.schema.StateField;
 import dev.coracle.entities.internal.schema.VersionedCodec;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -55,84 +57,147 @@ record FieldSelection<S>(
         return page;
     }
 
-    /** Collects one shard's page, and one more match that shows whether another page follows. */
+    /**
+     * Collects one shard's page, and one more match that shows whether another page follows. Its requests and
+     * comparisons run one after the other.
+     */
     private final class ShardSearch {
         private final int shard;
         private final int limit;
+        private final @Nullable ComparisonQueue queue;
         private final List<Page.Entry<byte[], S>> matches = new ArrayList<>();
         private String after;
         private long bytes;
         private boolean hasMore;
+        private boolean isComplete;
+
+        /** Whether the shard returns states that it could not compare, which makes the search a scan for the caller. */
+        private boolean isScan;
+
+        /** The rest of the last response, if it must be compared in the queue. */
+        private @Nullable Comparison deferred;
+
+        private ComparisonQueue.@Nullable Scan scan;
 
         ShardSearch(int shard, String after, int limit) {
             this.shard = shard;
             this.after = after;
             this.limit = limit;
+            queue = router.connectionTo(shard).comparisons();
         }
 
         CompletableFuture<MergedShardResultPage<S>> start() {
-            CompletableFuture<Boolean> first = requestStep();
+            CompletableFuture<?> first = requestStep();
             CompletableFuture<MergedShardResultPage<S>> result = first.newIncompleteFuture();
             proceed(first, result);
             return result;
         }
 
-        /** Requests steps until the page is complete. It loops, because steps that are already done would fill the stack. */
-        private void proceed(CompletableFuture<Boolean> first, CompletableFuture<MergedShardResultPage<S>> result) {
+        /** Runs steps until the page is complete. It loops, because steps that are already done would fill the stack. */
+        private void proceed(CompletableFuture<?> first, CompletableFuture<MergedShardResultPage<S>> result) {
             try {
-                CompletableFuture<Boolean> step = first;
-                for (; step.isDone(); step = requestStep()) {
-                    if (step.join() || result.isDone()) {
+                CompletableFuture<?> step = first;
+                for (; step.isDone(); step = deferred == null ? requestStep() : compareInQueue(result)) {
+                    step.join();
+                    if (isComplete || result.isDone()) {
                         result.complete(new MergedShardResultPage<>(matches, hasMore));
                         return;
                     }
                 }
-                CompletableFuture<Boolean> pending = step;
-                var unused = pending.whenComplete((isLast, failure) -> proceed(pending, result));
+                CompletableFuture<?> pending = step;
+                var unused = pending.whenComplete((done, failure) -> proceed(pending, result));
             } catch (RuntimeException | Error e) {
                 result.completeExceptionally(EntityShardRouter.explainOlderLeader("where", e));
             }
         }
 
-        private CompletableFuture<Boolean> requestStep() {
+        private CompletableFuture<?> requestStep() {
             int missing = Math.min(Page.MAX_LIMIT, limit + 1 - matches.size());
-            return router.request(
-                    shard,
-                    new FieldSearch(
-                            field.path,
-                            StateField.hash(wanted),
-                            after,
-                            missing,
-                            List.copyOf(comparable),
-                            states.schema.id),
-                    mode,
-                    timeout,
-                    this::collect);
+            FieldSearch search = new FieldSearch(
+                    field.path, StateField.hash(wanted), after, missing, List.copyOf(comparable), states.schema.id);
+            return router.request(shard, search, mode, timeout, response -> {
+                receive(search, response);
+                return true;
+            });
         }
 
-        /** Adds the matches in a response, and returns whether the page is complete. */
-        private boolean collect(ShardResponse response) {
+        /** Runs on the thread that also decodes the results of commands, and therefore defers the work of a scan. */
+        private void receive(FieldSearch search, ShardResponse response) {
             FieldSearch.Candidates candidates = FieldSearch.Candidates.CODEC.decode(response.orThrow());
             for (byte[] encoded : candidates.otherSchemas()) {
                 ValueSchema writer = ValueSchema.withId(ValueSchema.hash(encoded), () -> encoded);
                 if (!comparable.isEmpty() && field.isReadUnchanged(writer, states)) {
                     comparable.add(writer.id);
+                } else {
+                    isScan = true;
                 }
             }
-            for (ShardRowPage.Item item : candidates.states()) {
+            if (comparable.size() > search.comparable().size()) {
+                // The step is repeated, because the shard can now rule out more states.
+                return;
+            }
+            Comparison comparison = new Comparison(response, candidates);
+            do {
+                if (scan != null || (queue != null && isScan && comparison.items.hasNext())) {
+                    deferred = comparison;
+                }
+            } while (deferred == null && comparison.compareNext());
+        }
+
+        private CompletableFuture<?> compareInQueue(CompletableFuture<?> result) {
+            Comparison comparison = Objects.requireNonNull(deferred);
+            deferred = null;
+            if (scan == null) {
+                scan = Objects.requireNonNull(queue).add(result, advice());
+            }
+            // A scan that must wait requests the response again later, so that waiting scans need little memory.
+            BooleanSupplier work = scan.isActive()
+                    ? () -> EntityShardRouter.decode(comparison.response, mode, unused -> comparison.compareNext())
+                    : () -> false;
+            return scan.runStep(work);
+        }
+
+        private String advice() {
+            return "searches by \"" + field.path + "\" scan the shard, because "
+                    + (comparable.isEmpty()
+                            ? "a record's constructor or accessor may change the field. Normalize it in your commands instead"
+                            : "stored states need a conversion. Deploy the same version everywhere, and run `coracle entities migrate`");
+        }
+
+        /** Adds the matches in one response to the page. */
+        private final class Comparison {
+            private final ShardResponse response;
+            private final Iterator<ShardRowPage.Item> items;
+            private final @Nullable String next;
+
+            Comparison(ShardResponse response, FieldSearch.Candidates candidates) {
+                this.response = response;
+                items = candidates.states().iterator();
+                next = candidates.next();
+            }
+
+            /** Compares one state. Returns false if none is left, or if the page is complete. */
+            boolean compareNext() {
+                if (!items.hasNext()) {
+                    after = Objects.requireNonNullElse(next, after);
+                    isComplete = next == null;
+                    return false;
+                }
+                ShardRowPage.Item item = items.next();
                 S state = states.read(item.value(), response);
-                if (field.textIn(states.schema.values.decode(states.plain.encode(state)))
+                after = RowKeys.textAt(item.row(), 1);
+                if (!field.textIn(states.schema.values.decode(states.plain.encode(state)))
                         .equals(wanted)) {
-                    hasMore = matches.size() == limit || bytes >= ShardRowPage.FULL_BYTES;
-                    if (hasMore) {
-                        return true;
-                    }
+                    isScan = true;
+                } else if (matches.size() == limit || bytes >= ShardRowPage.FULL_BYTES) {
+                    hasMore = true;
+                    isComplete = true;
+                } else {
                     matches.add(new Page.Entry<>(item.row(), state));
                     bytes += item.row().length + item.value().length;
                 }
+                return !isComplete;
             }
-            after = Objects.requireNonNullElse(candidates.next(), after);
-            return candidates.next() == null;
         }
     }
 }

@@ -9,7 +9,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the steps of indexed searches immediately, and passes scans to the {@link ScanQueue}. Used only on the applier
@@ -20,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * schemas, its search is a scan.
  */
 public final class FieldSearchDispatcher {
-    private static final int MAX_CONTINUATIONS = 4 * ScanQueue.MAX_STEPS;
+    private static final int MAX_CONTINUATIONS = 4 * ScanCapacity.MAX_SCANS;
 
     private final ShardSchemas schemas;
     private final RowSource rows;
@@ -32,29 +31,15 @@ public final class FieldSearchDispatcher {
      */
     private final Map<Integer, Integer> continuations = new LinkedHashMap<>();
 
-    /** Null in a unit test, where scans run immediately. */
-    private @Nullable ScanQueue scans;
-
     public FieldSearchDispatcher(ShardSchemas schemas, RowSource rows, FieldIndexMaintainer indexes) {
         this.schemas = schemas;
         this.rows = rows;
         this.indexes = indexes;
     }
 
-    public void setQueue(ScanQueue queue) {
-        scans = queue;
-    }
-
-    /** Makes the callers of all queued steps retry. May be called from any thread. */
-    public void clear() {
-        if (scans != null) {
-            scans.clear();
-        }
-    }
-
-    public CompletableFuture<ShardResponse> dispatch(FieldSearch search, Duration timeLeft) {
+    public CompletableFuture<ShardResponse> dispatch(FieldSearch search, Duration timeLeft, ScanQueue scans) {
         FieldSearchStep step = new FieldSearchStep(schemas, rows, search, indexes);
-        if (scans == null || step.usesIndex()) {
+        if (step.usesIndex()) {
             return CompletableFuture.completedFuture(step.run(FieldSearchStep.MAX_ROWS));
         }
         Integer earlierSteps = continuations.get(hash(search, search.after()));
@@ -75,9 +60,6 @@ public final class FieldSearchDispatcher {
 
     private ShardResponse run(FieldSearch search, FieldSearchStep step, int maxRows) {
         ShardResponse response = step.run(maxRows);
-        if (scans != null) {
-            step.chargeForCaller(scans);
-        }
         String next = step.next();
         if (next != null) {
             int steps = maxRows == 1 ? 0 : continuations.getOrDefault(hash(search, search.after()), 0) + 1;

@@ -22,9 +22,6 @@ import org.jspecify.annotations.Nullable;
 final class FieldSearchStep {
     static final int MAX_ROWS = 512;
 
-    /** Limits the states that the caller must convert and compare, which is slower than ruling them out here. */
-    private static final int MAX_UNCOMPARED_BYTES = 64 << 10;
-
     private final ShardSchemas schemas;
     private final RowSource rows;
     private final FieldSearch search;
@@ -32,7 +29,6 @@ final class FieldSearchStep {
     private final StoredFieldReader field;
     private final ResponseEncoder encoder;
     private final List<ShardRowPage.Item> candidates = new ArrayList<>();
-    private final List<SchemaTaggedValue> uncompared = new ArrayList<>();
     private final Optional<CompleteIndex> complete;
 
     /** The IDs of the schemas that stored states may have, other than the comparable ones. */
@@ -41,7 +37,6 @@ final class FieldSearchStep {
     private int rowsLeft;
     private int matches;
     private long bytes;
-    private long uncomparedBytes;
     private @Nullable String next;
 
     FieldSearchStep(ShardSchemas schemas, RowSource rows, FieldSearch search, FieldIndexMaintainer indexes) {
@@ -91,13 +86,6 @@ final class FieldSearchStep {
         });
     }
 
-    /** Charges the queue for the states that this step has left to the caller to compare. */
-    void chargeForCaller(ScanQueue scans) {
-        if (!uncompared.isEmpty()) {
-            scans.chargeForCaller(() -> uncompared.forEach(field::decode));
-        }
-    }
-
     private void scanIndex(FieldIndex index) {
         byte[] prefix = index.prefix(search.valueHash());
         scan(prefix, (indexKey, empty) -> {
@@ -113,10 +101,7 @@ final class FieldSearchStep {
     private void scan(byte[] prefix, BiConsumer<byte[], byte[]> visitor) {
         rows.scan(RowKeys.after(RowKeys.with(prefix, search.after())), RowKeys.end(prefix), false, (key, row) -> {
             visitor.accept(key, row);
-            if (--rowsLeft == 0
-                    || matches == search.limit()
-                    || bytes >= ShardRowPage.FULL_BYTES
-                    || uncomparedBytes >= MAX_UNCOMPARED_BYTES) {
+            if (--rowsLeft == 0 || matches == search.limit() || bytes >= ShardRowPage.FULL_BYTES) {
                 next = RowKeys.textAt(key, prefix.length);
             }
             return next == null;
@@ -129,12 +114,7 @@ final class FieldSearchStep {
         if (hash == 0 || hash == search.valueHash()) {
             byte[] value = encoder.encode(state.bytes());
             candidates.add(new ShardRowPage.Item(key, value));
-            if (hash == 0) {
-                uncompared.add(state);
-                uncomparedBytes += row.length;
-            } else {
-                matches++;
-            }
+            matches += hash == 0 ? 0 : 1;
             bytes += key.length + value.length;
         } else {
             bytes += row.length;

@@ -1,6 +1,7 @@
 package dev.coracle.entities.internal.leader;
 
-import dev.coracle.RaftException;
+import static dev.coracle.entities.internal.leader.ScanCapacity.MAX_ACTIVE;
+
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.internal.format.FieldSearch;
 import dev.coracle.entities.internal.format.ShardResponse;
@@ -20,22 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Queues the scan steps of one replica, and runs them with the pauses that the {@link ScanBudget} demands. The scans
- * that have run the most steps are <em>active</em> and take turns. The others wait, so that an overloaded shard still
- * finishes some scans. The queue's capacity is an amount of work, so a slow machine does not refuse more scans.
+ * that have run the most steps are <em>active</em> and take turns.
  */
 public final class ScanQueue {
-    private static final int MAX_ACTIVE = 8;
-    static final int MAX_STEPS = 256;
-
-    /** The number of steps that the queued scans may need in total, if each is as long as the active ones. */
-    private static final int MAX_BACKLOG_STEPS = 400;
-
-    /** After this many refusals, the capacity falls to a quarter, so that little is left when the searches stop. */
-    private static final int OVERLOAD_REFUSALS = 32;
-
-    /** An overload ends when the queue is almost empty, and has refused nothing for this long. */
-    private static final long CALM_NANOS = TimeUnit.SECONDS.toNanos(2);
-
     /** Limits a pause, so that waiting steps get a response before their timeout. */
     private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
 
@@ -44,9 +32,6 @@ public final class ScanQueue {
 
     /** Commands count as running for this long after a batch. */
     private static final long BUSY_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-    /** A caller needs about this multiple of the time of one decoding to receive, convert and compare a state. */
-    static final int CALLER_DECODINGS = 7;
 
     private record Step(
             FieldSearch search,
@@ -69,14 +54,10 @@ public final class ScanQueue {
     private final NavigableSet<Step> steps = new TreeSet<>(Step.FURTHEST_FIRST);
     private boolean isRunning;
 
+    private final ScanCapacity capacity = new ScanCapacity();
     private long lastNumber;
-    private long recentRefusals;
-    private long lastRefusalNanos;
     private long busyUntilNanos;
     private long seenBatches;
-
-    /** The estimated time that callers need for the responses of the current slice. */
-    private long callerNanos;
 
     /**
      * Creates an empty queue.
@@ -112,9 +93,7 @@ public final class ScanQueue {
             EntityReadCounters.QUEUED_SCANS.increment();
             starts = !isRunning;
             isRunning = true;
-            if (steps.size() <= 2 && nowNanos - lastRefusalNanos >= CALM_NANOS) {
-                recentRefusals = 0;
-            }
+            capacity.onArrival(steps.size(), nowNanos);
         }
         takeExcess().forEach(this::refuse);
         if (starts) {
@@ -123,27 +102,15 @@ public final class ScanQueue {
         return step.response;
     }
 
-    /**
-     * Counts a caller's work on the running step's response, by timing a decoding of the states that it must compare.
-     * That work delays the results of the caller's commands, and scans would pile up there instead of in this queue.
-     */
-    void chargeForCaller(Runnable decoding) {
-        long beginNanos = environment.nanoTime();
-        decoding.run();
-        callerNanos += CALLER_DECODINGS * (environment.nanoTime() - beginNanos);
-    }
-
     private void runSlice() {
         budget.scanning.add(this);
-        callerNanos = 0;
         long beginNanos = environment.nanoTime();
         try {
             // The count ends the slice in a simulation, where steps take no time.
             int count = 0;
             for (Step step = takeNext(); step != null; step = takeNext()) {
                 run(step);
-                if (++count == MAX_ACTIVE
-                        || Math.max(environment.nanoTime() - beginNanos, callerNanos) >= SLICE_NANOS) {
+                if (++count == MAX_ACTIVE || environment.nanoTime() - beginNanos >= SLICE_NANOS) {
                     break;
                 }
             }
@@ -158,11 +125,7 @@ public final class ScanQueue {
         long batches = budget.batches.sum();
         busyUntilNanos = batches == seenBatches ? busyUntilNanos : nowNanos + BUSY_NANOS;
         seenBatches = batches;
-        // The replica and the callers work in parallel, so the slower side determines the pace.
-        long ownNanos = nowNanos - beginNanos;
-        long workNanos = Math.max(ownNanos, callerNanos);
-        return Math.min(
-                MAX_PAUSE_NANOS, workNanos - ownNanos + budget.pauseNanos(workNanos, busyUntilNanos - nowNanos > 0));
+        return Math.min(MAX_PAUSE_NANOS, budget.pauseNanos(nowNanos - beginNanos, busyUntilNanos - nowNanos > 0));
     }
 
     /** Responds without progress. The caller then sends the same step again, with a new timeout. */
@@ -207,29 +170,14 @@ public final class ScanQueue {
     }
 
     private void refuse(Step step) {
-        lastRefusalNanos = environment.nanoTime();
-        recentRefusals++;
-        EntityReadCounters.REFUSED_SCANS.increment();
-        step.response.completeExceptionally(new RaftException(
-                RaftException.Kind.OVERLOADED,
-                RaftException.Certainty.RETRY,
-                null,
-                "where: the shard's queue of scans is full; " + advice.apply(step.search),
-                null));
+        String message = "where: the shard's queue of scans is full; " + advice.apply(step.search);
+        step.response.completeExceptionally(capacity.refuse(message, environment.nanoTime()));
     }
 
-    /** Removes the steps beyond the capacity. The median active scan shows the length, or in an overload the longest. */
     private synchronized List<Step> takeExcess() {
-        boolean isOverloaded = recentRefusals >= OVERLOAD_REFUSALS;
-        int length = steps.stream()
-                .skip(isOverloaded ? 0 : MAX_ACTIVE / 2)
-                .findFirst()
-                .map(Step::earlierSteps)
-                .orElse(0);
-        int scans = Math.max(MAX_ACTIVE, MAX_BACKLOG_STEPS / Math.max(1, length));
-        int capacity = Math.min(MAX_STEPS, isOverloaded ? scans / 4 : scans);
+        int limit = capacity.limit(steps.stream().mapToInt(Step::earlierSteps));
         List<Step> excess = new ArrayList<>();
-        while (steps.size() > capacity) {
+        while (steps.size() > limit) {
             excess.add(steps.pollLast());
             EntityReadCounters.QUEUED_SCANS.decrement();
         }

@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /** Reads one field from state rows, as the field was stored. It runs no conversion and no application code. */
 final class StoredFieldReader {
@@ -50,18 +49,12 @@ final class StoredFieldReader {
                 ? null
                 : fields.computeIfAbsent(writer.id, id -> StateField.find(writer, path))
                         .orElse(null);
-        Object fields = field == null ? null : decode(state);
-        return field == null || fields == null ? 0 : StateField.hash(field.textIn(fields));
-    }
-
-    /** Returns a state's fields as they were stored, or null if the state has no tag or cannot be decoded. */
-    @Nullable
-    Object decode(SchemaTaggedValue state) {
-        ValueSchema writer = schemas.recorded().schemas.get(state.schemaId());
         try {
-            return writer == null ? null : writer.values.decode(state.value());
+            return writer == null || field == null
+                    ? 0
+                    : StateField.hash(field.textIn(writer.values.decode(state.value())));
         } catch (IllegalArgumentException undecodable) {
-            return null;
+            return 0;
         }
     }
 }

@@ -31,14 +31,17 @@ import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import dev.coracle.entities.internal.services.UnitTestShardEnvironment;
 import dev.coracle.raft.Check;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The replicated state of one shard replica. Applying a log entry runs no application code, and makes a single write to
@@ -56,7 +59,7 @@ public final class ShardState {
     private final RowStore rows;
     private final CrossShardPoisonJobTracker hostSuspects;
     private final ScanBudget scanBudget;
-    final FieldSearchDispatcher searches;
+    private final FieldSearchDispatcher searches;
 
     // These fields are assigned only by setEnvironment, before the replica starts.
     ShardBatchBuilder batcher;
@@ -64,6 +67,9 @@ public final class ShardState {
     StateChangeFeed changes;
     ShardTaskRunner tasks;
     private DecidingStateMachine.Environment environment;
+
+    /** Null in a unit test, where scans run immediately. */
+    private @Nullable ScanQueue scans;
 
     /** A cached copy of the shard's metadata row. */
     private volatile ShardMetadata metadata = ShardMetadata.NONE;
@@ -98,8 +104,13 @@ public final class ShardState {
     }
 
     void setApplier(Executor applier, Function<FieldSearch, ShardResponse> runner) {
-        searches.setQueue(
-                new ScanQueue(environment, applier, scanBudget, runner, search -> indexes.explainScan(search.field())));
+        scans = new ScanQueue(environment, applier, scanBudget, runner, search -> indexes.explainScan(search.field()));
+    }
+
+    CompletableFuture<ShardResponse> search(FieldSearch search, Duration timeLeft) {
+        return scans == null
+                ? CompletableFuture.completedFuture(searches.run(search))
+                : searches.dispatch(search, timeLeft, scans);
     }
 
     public ShardMetadata head() {
@@ -120,7 +131,9 @@ public final class ShardState {
 
     void close() {
         hostSuspects.note(group, ShardCountersAndCursors.NONE);
-        searches.clear();
+        if (scans != null) {
+            scans.clear();
+        }
     }
 
     void apply(ShardRequest input, Effects<ShardRequest> effects) {

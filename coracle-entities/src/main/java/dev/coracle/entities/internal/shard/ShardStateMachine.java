@@ -67,7 +67,7 @@ public interface ShardStateMachine
     @Override
     default CompletionStage<ShardResponse> queryAsync(ShardRequest request, Duration timeLeft) {
         if (request instanceof FieldSearch search && !state().head().fence().isImporting()) {
-            return state().searches.dispatch(search, timeLeft);
+            return state().search(search, timeLeft);
         }
         return request instanceof ChangePoll poll
                 ? state().changes.poll(poll, timeLeft)

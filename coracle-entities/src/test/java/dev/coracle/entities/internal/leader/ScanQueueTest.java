@@ -4,16 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.RaftException;
 import dev.coracle.effects.DecidingStateMachine;
-import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.FieldSearch;
-import dev.coracle.entities.internal.format.RowKeys;
-import dev.coracle.entities.internal.format.RowValueFormats;
-import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import dev.coracle.entities.internal.format.ShardResponse;
-import dev.coracle.entities.internal.rows.RowStore;
-import dev.coracle.entities.internal.shard.InMemoryShard;
-import dev.coracle.entities.internal.shard.ShardAccess;
-import dev.coracle.entities.reads.Orders;
 import dev.coracle.internal.command.EntityReadCounters;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,8 +35,6 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
     private ScanBudget budget = new ScanBudget(2);
     private boolean hasCommands = true;
     private long stepNanos = 2 * MILLI;
-    private long decodingNanos;
-    private long nanosPerReading;
     private long nowNanos;
     private long workNanos;
     private long lastNumber;
@@ -52,22 +42,19 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
     private int finished;
 
     private ScanQueue newQueue() {
-        ScanQueue[] queue = new ScanQueue[1];
-        queue[0] = new ScanQueue(
+        return new ScanQueue(
                 this,
                 task -> schedule(task, 0),
                 budget,
                 search -> {
                     nowNanos += stepNanos;
                     workNanos += stepNanos;
-                    queue[0].chargeForCaller(() -> nowNanos += decodingNanos);
                     budget.batches.add(hasCommands ? 1 : 0);
                     boolean isLast = Integer.parseInt(search.after()) + 1 == search.limit();
                     return ShardResponse.ofValue(FieldSearch.Candidates.CODEC.encode(
                             new FieldSearch.Candidates(List.of(), isLast ? null : "next", List.of())));
                 },
                 search -> "the advice for " + search.field());
-        return queue[0];
     }
 
     private void scan(ScanQueue queue, int steps, long delayNanos) {
@@ -127,19 +114,6 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
     }
 
     @ParameterizedTest
-    @CsvSource({"true, 0.25", "false, 1"})
-    void slowerCallersGetTheSameShare(boolean commandsRun, double share) {
-        hasCommands = commandsRun;
-        decodingNanos = 3 * MILLI;
-        ScanQueue queue = newQueue();
-        IntStream.range(0, 4).forEach(i -> scan(queue, 100, 0));
-        drain();
-
-        long callersNanos = 400 * ScanQueue.CALLER_DECODINGS * decodingNanos;
-        assertThat((double) callersNanos / nowNanos).isBetween(0.9 * share, 1.02 * share);
-    }
-
-    @ParameterizedTest
     @CsvSource({
         "1, 100, 4, 2",
         "4, 100, 5, 2",
@@ -159,44 +133,6 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
         }
         drain();
         assertThat(failures).isEmpty();
-    }
-
-    @Test
-    void aShardChargesOnlyForTheStatesThatItLeavesToTheCaller() {
-        nanosPerReading = MILLI;
-        assertThat(pauseAfterStepOfShard(false)).isGreaterThan(pauseAfterStepOfShard(true));
-    }
-
-    @Test
-    void aStepLeavesAbout64KibToTheCaller() {
-        FieldSearch.Candidates candidates = runStepOfShard(false, 100);
-        assertThat(candidates.states()).hasSize(32);
-        assertThat(candidates.next()).isNotNull();
-    }
-
-    private long pauseAfterStepOfShard(boolean isComparable) {
-        runStepOfShard(isComparable, 1);
-        return events.remove().nanos - nowNanos;
-    }
-
-    /** Runs one step on a shard whose states have slightly more than 2 KiB each. */
-    private FieldSearch.Candidates runStepOfShard(boolean isComparable, int states) {
-        InMemoryShard shard = ShardAccess.withSchemas(new InMemoryShard(Orders.type(1), "orders/0"), 10);
-        var codec = shard.state().schemas.own.state;
-        long schema = codec.schema.id;
-        Orders.Customer customer = new Orders.Customer("c".repeat(2048));
-        byte[] order = codec.plain.encode(new Orders.V1.Order(Orders.Status.PAYING, Optional.of(customer), 5, 0));
-        byte[] row = RowValueFormats.STATE.encode(new RowValueFormats.State(1, SchemaTaggedValue.byId(schema, order)));
-        ((RowStore) ShardAccess.rowsOf(shard))
-                .write(IntStream.range(0, states)
-                        .mapToObj(i -> new Batch.Write(RowKeys.state("k" + i), row))
-                        .toList());
-        shard.setEnvironment(this);
-        shard.setApplier(Runnable::run);
-        FieldSearch search = new FieldSearch("amount", 1, "", 1, isComparable ? List.of(schema) : List.of(), schema);
-        var response = shard.queryAsync(search, TIMEOUT).toCompletableFuture();
-        assertThat(response).isCompleted();
-        return FieldSearch.Candidates.CODEC.decode(response.join().orThrow());
     }
 
     @Test
@@ -281,7 +217,6 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
 
     @Override
     public long nanoTime() {
-        nowNanos += nanosPerReading;
         return nowNanos;
     }
 

@@ -1,0 +1,56 @@
+package dev.coracle.entities.internal.leader;
+
+import dev.coracle.RaftException;
+import dev.coracle.internal.command.EntityReadCounters;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+
+/**
+ * Determines how many scans of one shard a queue may hold. The capacity is an amount of work, so it is larger for short
+ * scans. Not thread-safe.
+ */
+public final class ScanCapacity {
+    /** The number of scans that take turns. The others wait, so that an overloaded queue still finishes some scans. */
+    public static final int MAX_ACTIVE = 8;
+
+    static final int MAX_SCANS = 256;
+
+    /** The number of steps that the queued scans may need in total, if each is as long as the active ones. */
+    private static final int MAX_BACKLOG_STEPS = 400;
+
+    /** After this many refusals, the capacity falls to a quarter, so that little is left when the searches stop. */
+    private static final int OVERLOAD_REFUSALS = 32;
+
+    /** An overload ends when the queue is almost empty, and has refused nothing for this long. */
+    private static final long CALM_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private long recentRefusals;
+    private long lastRefusalNanos;
+
+    /** Records that a scan has entered the queue, which now has the given size. */
+    public void onArrival(int size, long nowNanos) {
+        if (size <= 2 && nowNanos - lastRefusalNanos >= CALM_NANOS) {
+            recentRefusals = 0;
+        }
+    }
+
+    /**
+     * Returns the current capacity. The median active scan shows the length of a scan, or in an overload the longest.
+     *
+     * @param steps the number of steps that each active scan has run, in descending order
+     */
+    public int limit(IntStream steps) {
+        boolean isOverloaded = recentRefusals >= OVERLOAD_REFUSALS;
+        int length = steps.skip(isOverloaded ? 0 : MAX_ACTIVE / 2).findFirst().orElse(0);
+        int scans = Math.max(MAX_ACTIVE, MAX_BACKLOG_STEPS / Math.max(1, length));
+        return Math.min(MAX_SCANS, isOverloaded ? scans / 4 : scans);
+    }
+
+    /** Records a refusal, and returns the failure for the refused search. */
+    public RaftException refuse(String message, long nowNanos) {
+        lastRefusalNanos = nowNanos;
+        recentRefusals++;
+        EntityReadCounters.REFUSED_SCANS.increment();
+        return new RaftException(RaftException.Kind.OVERLOADED, RaftException.Certainty.RETRY, null, message, null);
+    }
+}
