@@ -43,8 +43,14 @@ class ReadSimulationTest {
                     "a refused scan looks finished",
                     Promise.SEARCH,
                     "leader/ScanQueue",
-                    "EntityReadCounters.REFUSED_SCANS.increment();",
+                    "step.response.completeExceptionally(capacity.refuse(message, environment.nanoTime()));",
                     "step.response.complete(ShardResponse.ofValue(FieldSearch.Candidates.CODEC.encode(new FieldSearch.Candidates(List.of(), null, List.of()))));"),
+            bug(
+                    "a waiting scan skips its discarded response",
+                    Promise.SEARCH,
+                    "client/FieldSelection",
+                    ": () -> false;",
+                    ": () -> { comparison.items.forEachRemaining(item -> {}); return comparison.compareNext(); };"),
             bug(
                     "a waiter ignores a reported change",
                     Promise.WAIT,
