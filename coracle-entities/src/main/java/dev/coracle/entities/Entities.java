@@ -128,7 +128,8 @@ public interface Entities<S> {
     interface Selection<S> {
         /**
          * Lists the matching entities in the order of their keys, as {@link Entities#list} does. Without a complete
-         * index, each shard is scanned in several requests, and the timeout applies to each of them. Cancelling the
+         * index, each shard is scanned in several requests, and the timeout applies to each of them, but not to the wait behind other
+         * scans. Cancelling the
          * future stops the scan. If a queue of scans is full, the future fails with a {@code RaftException} of
          * kind {@code OVERLOADED}.
          *

@@ -1,6 +1,7 @@
 package dev.coracle.internal.command;
 
 import dev.coracle.Proposer;
+import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.request.PendingRequestTracker;
 import java.util.Objects;
@@ -37,6 +38,11 @@ public final class ClientEnvironment {
     /** Runs a task, which must not block, after a delay. Once the client is closed, the task runs early or never. */
     public void schedule(Runnable task, long delayNanos) {
         requests.route().schedule(task, delayNanos);
+    }
+
+    /** Runs a task, which may block, on one of the client's own threads. */
+    public void execute(Runnable task) {
+        ((CallbackDispatcher) newFuture().defaultExecutor()).executeInternally(task);
     }
 
     /** Returns true if the client or its host has stopped. */

@@ -156,9 +156,7 @@ public final class CallbackDispatcher implements Executor {
      * may be called even if the promise was already queued with {@code add}.
      */
     void settle(RequestPromise<?> promise) {
-        if (!start(() -> deliver(promise))) {
-            deliver(promise);
-        }
+        executeInternally(() -> deliver(promise));
     }
 
     /** Runs the callback of an async method such as {@code thenApplyAsync}, if the application passed no executor. */
@@ -166,6 +164,13 @@ public final class CallbackDispatcher implements Executor {
     public void execute(Runnable stage) {
         if (!start(() -> runCallback(stage))) {
             throw new RejectedExecutionException("no thread can be started for a callback");
+        }
+    }
+
+    /** Runs a task on an internal thread instead of the application's executor, or on this thread if none can start. */
+    public void executeInternally(Runnable task) {
+        if (!start(task)) {
+            task.run();
         }
     }
 

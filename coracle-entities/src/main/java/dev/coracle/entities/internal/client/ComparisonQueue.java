@@ -1,37 +1,45 @@
 package dev.coracle.entities.internal.client;
 
+import dev.coracle.RaftException;
 import dev.coracle.entities.internal.leader.ScanCapacity;
 import dev.coracle.internal.command.ClientEnvironment;
 import dev.coracle.internal.command.EntityReadCounters;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queues the scans of one shard for which a host or client must convert and compare the states itself. The work runs on
- * a callback thread, so that the results of commands do not wait for it. The oldest scans are active and take turns.
- * All queues of a process together use at most a quarter of the processors. Thread-safe.
+ * Queues the scans of one entity type for which a host or client must convert and compare the states itself. The work
+ * runs on a separate thread, so that the results of commands do not wait for it. The oldest scans are active and take
+ * turns. The queues of a process pause, so that together they use about a quarter of its processors. Thread-safe.
  */
 public final class ComparisonQueue {
     private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-    /** This much work counts as one step for the capacity, because the cost of a conversion varies widely. */
-    private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-
     /** Limits the pause after a slice that took long for another reason, such as a garbage collection. */
     private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** The capacity counts this much elapsed time as one step, because the cost of a conversion varies widely. */
+    private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    /** Outside an overload, time counts only once a scan has been queued this long, because a cold JVM is slow. */
+    private static final long WARM_UP_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /** The number of processors that all queues of this process may use. */
     private static final double PROCESSORS = Runtime.getRuntime().availableProcessors() / 4.0;
 
     private static final AtomicInteger RUNNING_QUEUES = new AtomicInteger();
+    private static final CancellationException ENDED = new CancellationException("the search has ended");
 
     private record Step(Scan scan, long number, BooleanSupplier work, CompletableFuture<Boolean> done) {}
 
@@ -39,8 +47,9 @@ public final class ComparisonQueue {
 
     // These fields, and those of the scans, are guarded by this object's lock.
     private final List<Scan> scans = new ArrayList<>();
-    private final ScanCapacity capacity = new ScanCapacity();
+    private final ScanCapacity capacity = ScanCapacity.ofCaller();
     private long lastNumber;
+    private long lastUpdateNanos;
     private boolean isRunning;
     private boolean isPaused;
 
@@ -50,44 +59,38 @@ public final class ComparisonQueue {
         environment.whenClosed(this::endPause);
     }
 
-    /**
-     * Adds a scan, which keeps its place until {@code search} is done.
-     *
-     * @param advice says why the search scans, and how to avoid that
-     */
-    Scan add(CompletableFuture<?> search, String advice) {
-        Scan scan = new Scan(advice);
-        synchronized (this) {
-            scans.add(scan);
-            EntityReadCounters.QUEUED_SCANS.increment();
-            capacity.onArrival(scans.size(), environment.nanoTime());
-        }
-        var unused = search.whenComplete((result, failure) -> {
-            remove(scan, new CancellationException());
-            update();
-        });
-        return scan;
-    }
-
-    /** One search's place in the queue. */
+    /** One search of all shards. It enters the queue only if it turns out to need it. */
     final class Scan {
-        private final String advice;
-        private int steps;
-        private long workNanos;
-        private @Nullable Step next;
+        private final Supplier<String> advice;
+        private final Queue<Step> steps = new ArrayDeque<>(0);
+        private boolean hasEntered;
+        private long enteredNanos;
+
+        /** This scan's share of the time that has elapsed while it was active. */
+        private long usedNanos;
+
+        /** The failure for further steps, once the scan has been refused or has ended. */
         private @Nullable Throwable failure;
 
-        private Scan(String advice) {
+        /**
+         * Creates a scan that has not entered the queue.
+         *
+         * @param advice says why the search scans, and how to avoid that
+         */
+        Scan(Supplier<String> advice) {
             this.advice = advice;
         }
 
-        /** Ignores the first two steps, in which a scan usually only waits, and compares a single state. */
-        private int length() {
-            return Math.max(steps - 2, (int) (workNanos / STEP_NANOS));
-        }
-
-        boolean isActive() {
+        /** Enters the queue if this scan has not done so yet, and returns whether the scan is active. */
+        boolean enter() {
             synchronized (ComparisonQueue.this) {
+                if (!hasEntered && failure == null) {
+                    enteredNanos = chargeElapsedTime();
+                    hasEntered = true;
+                    scans.add(this);
+                    EntityReadCounters.QUEUED_SCANS.increment();
+                    capacity.onArrival(scans.size(), enteredNanos);
+                }
                 return active().contains(this);
             }
         }
@@ -101,13 +104,29 @@ public final class ComparisonQueue {
             CompletableFuture<Boolean> done = environment.newFuture();
             synchronized (ComparisonQueue.this) {
                 if (failure == null) {
-                    next = new Step(this, ++lastNumber, work, done);
+                    steps.add(new Step(this, ++lastNumber, work, done));
+                    update();
                 } else {
                     environment.fail(done, failure);
                 }
             }
-            update();
             return done;
+        }
+
+        /** Leaves the queue when the search has ended, with the given failure or with none. */
+        void end(@Nullable Throwable outcome) {
+            synchronized (ComparisonQueue.this) {
+                // A shard may refuse so many searches that this queue would never notice the overload.
+                if (failure == null
+                        && outcome != null
+                        && RaftException.of(outcome).kind() == RaftException.Kind.OVERLOADED) {
+                    capacity.onRefusal(environment.nanoTime());
+                }
+                remove(this, ENDED);
+                if (hasEntered) {
+                    update();
+                }
+            }
         }
     }
 
@@ -115,38 +134,46 @@ public final class ComparisonQueue {
         return scans.subList(0, Math.min(ScanCapacity.MAX_ACTIVE, scans.size()));
     }
 
+    /** Divides the time since the last call among the active scans, and returns the current time. */
+    private long chargeElapsedTime() {
+        long nowNanos = environment.nanoTime();
+        List<Scan> active = active();
+        active.forEach(scan -> scan.usedNanos += (nowNanos - lastUpdateNanos) / active.size());
+        lastUpdateNanos = nowNanos;
+        return nowNanos;
+    }
+
     private synchronized void remove(Scan scan, Throwable failure) {
-        if (scans.remove(scan)) {
-            EntityReadCounters.QUEUED_SCANS.decrement();
-            scan.failure = failure;
-            if (scan.next != null) {
-                environment.fail(scan.next.done, failure);
-            }
+        scan.failure = Objects.requireNonNullElse(scan.failure, failure);
+        if (scan.hasEntered) {
+            chargeElapsedTime();
+            EntityReadCounters.QUEUED_SCANS.add(scans.remove(scan) ? -1 : 0);
+            scan.steps.forEach(step -> environment.fail(step.done, failure));
+            scan.steps.clear();
         }
     }
 
     /** Refuses the scans beyond the capacity, and starts a slice if the queue is idle and has work. */
-    private synchronized void update() {
-        int limit = capacity.limit(active().stream()
-                .map(Scan::length)
-                .sorted(Comparator.reverseOrder())
-                .mapToInt(length -> length));
+    private void update() {
+        long nowNanos = chargeElapsedTime();
+        boolean countsTime =
+                capacity.isOverloaded() || (!scans.isEmpty() && nowNanos - scans.get(0).enteredNanos >= WARM_UP_NANOS);
+        int limit = capacity.limit(
+                active().stream().mapToInt(scan -> countsTime ? (int) (scan.usedNanos / STEP_NANOS) : 0));
         while (scans.size() > limit) {
             Scan last = scans.get(scans.size() - 1);
-            String message = "where: the caller's queue of scans is full; " + last.advice;
-            remove(last, capacity.refuse(message, environment.nanoTime()));
+            String message = "where: this process's queue of scans is full; " + last.advice.get();
+            remove(last, capacity.refuse(message, nowNanos));
         }
         Step step = active().stream()
-                .map(scan -> scan.next)
+                .map(scan -> scan.steps.peek())
                 .filter(Objects::nonNull)
                 .min(Comparator.comparingLong(Step::number))
                 .orElse(null);
         if (!isRunning && step != null) {
             isRunning = true;
             RUNNING_QUEUES.incrementAndGet();
-            CompletableFuture<Step> start = environment.newFuture();
-            var unused = start.thenAccept(this::runSlice);
-            environment.complete(start, step);
+            environment.execute(() -> runSlice(step));
         }
     }
 
@@ -163,10 +190,7 @@ public final class ComparisonQueue {
         long workNanos = environment.nanoTime() - beginNanos;
         synchronized (this) {
             isPaused = true;
-            step.scan.workNanos += workNanos;
-            if (!hasMore) {
-                step.scan.next = null;
-                step.scan.steps++;
+            if (!hasMore && step.scan.steps.remove(step)) {
                 environment.complete(step.done, true);
             }
         }

@@ -41,8 +41,10 @@ record FieldSelection<S>(
     @Override
     public CompletableFuture<Page<String, S>> list(String after, int limit) {
         EntityStringValidator.checkLimit(limit);
+        ComparisonQueue queue = router.connectionTo(0).comparisons();
+        ComparisonQueue.Scan scan = queue == null ? null : queue.new Scan(this::advice);
         List<CompletableFuture<MergedShardResultPage<S>>> shards = IntStream.range(0, router.shards())
-                .mapToObj(shard -> new ShardSearch(shard, after, limit).start())
+                .mapToObj(shard -> new ShardSearch(shard, after, limit, scan).start())
                 .toList();
         CompletableFuture<Page<String, S>> page = MergedShardResultPage.merge(shards.stream(), limit)
                 .thenApply(merged -> merged.toPage(row -> RowKeys.textAt(row, 1)));
@@ -53,8 +55,20 @@ record FieldSelection<S>(
                 return null;
             });
         });
-        var unused = page.whenComplete((result, failure) -> shards.forEach(shard -> shard.cancel(false)));
+        var unused = page.whenComplete((result, failure) -> {
+            shards.forEach(shard -> shard.cancel(false));
+            if (scan != null) {
+                scan.end(failure);
+            }
+        });
         return page;
+    }
+
+    private String advice() {
+        return "searches by \"" + field.path + "\" scan the shards, because "
+                + (comparable.isEmpty()
+                        ? "a record's constructor or accessor may change the field. Normalize it in your commands instead"
+                        : "stored states need a conversion. Run `coracle entities migrate` once all hosts have the same version");
     }
 
     /**
@@ -64,26 +78,24 @@ record FieldSelection<S>(
     private final class ShardSearch {
         private final int shard;
         private final int limit;
-        private final @Nullable ComparisonQueue queue;
+        private final ComparisonQueue.@Nullable Scan scan;
         private final List<Page.Entry<byte[], S>> matches = new ArrayList<>();
         private String after;
         private long bytes;
         private boolean hasMore;
         private boolean isComplete;
 
-        /** Whether the shard returns states that it could not compare, which makes the search a scan for the caller. */
+        /** Whether the shard cannot compare some states. An unusable schema shows that, and so does a mismatch. */
         private boolean isScan;
 
         /** The rest of the last response, if it must be compared in the queue. */
         private @Nullable Comparison deferred;
 
-        private ComparisonQueue.@Nullable Scan scan;
-
-        ShardSearch(int shard, String after, int limit) {
+        ShardSearch(int shard, String after, int limit, ComparisonQueue.@Nullable Scan scan) {
             this.shard = shard;
             this.after = after;
             this.limit = limit;
-            queue = router.connectionTo(shard).comparisons();
+            this.scan = scan;
         }
 
         CompletableFuture<MergedShardResultPage<S>> start() {
@@ -97,7 +109,7 @@ record FieldSelection<S>(
         private void proceed(CompletableFuture<?> first, CompletableFuture<MergedShardResultPage<S>> result) {
             try {
                 CompletableFuture<?> step = first;
-                for (; step.isDone(); step = deferred == null ? requestStep() : compareInQueue(result)) {
+                for (; step.isDone(); step = deferred == null ? requestStep() : compareInQueue(deferred)) {
                     step.join();
                     if (isComplete || result.isDone()) {
                         result.complete(new MergedShardResultPage<>(matches, hasMore));
@@ -138,30 +150,19 @@ record FieldSelection<S>(
             }
             Comparison comparison = new Comparison(response, candidates);
             do {
-                if (scan != null || (queue != null && isScan && comparison.items.hasNext())) {
+                if (scan != null && isScan && comparison.items.hasNext()) {
                     deferred = comparison;
                 }
             } while (deferred == null && comparison.compareNext());
         }
 
-        private CompletableFuture<?> compareInQueue(CompletableFuture<?> result) {
-            Comparison comparison = Objects.requireNonNull(deferred);
+        private CompletableFuture<?> compareInQueue(Comparison comparison) {
             deferred = null;
-            if (scan == null) {
-                scan = Objects.requireNonNull(queue).add(result, advice());
-            }
             // A scan that must wait requests the response again later, so that waiting scans need little memory.
-            BooleanSupplier work = scan.isActive()
+            BooleanSupplier work = Objects.requireNonNull(scan).enter()
                     ? () -> EntityShardRouter.decode(comparison.response, mode, unused -> comparison.compareNext())
                     : () -> false;
             return scan.runStep(work);
-        }
-
-        private String advice() {
-            return "searches by \"" + field.path + "\" scan the shard, because "
-                    + (comparable.isEmpty()
-                            ? "a record's constructor or accessor may change the field. Normalize it in your commands instead"
-                            : "stored states need a conversion. Deploy the same version everywhere, and run `coracle entities migrate`");
         }
 
         /** Adds the matches in one response to the page. */

@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 final class FieldSearchStep {
     static final int MAX_ROWS = 512;
 
+    /** Limits the states that the caller must compare, because it holds them in memory while it pauses. */
+    private static final int MAX_UNCOMPARED_BYTES = 64 << 10;
+
     private final ShardSchemas schemas;
     private final RowSource rows;
     private final FieldSearch search;
@@ -37,6 +40,7 @@ final class FieldSearchStep {
     private int rowsLeft;
     private int matches;
     private long bytes;
+    private long uncomparedBytes;
     private @Nullable String next;
 
     FieldSearchStep(ShardSchemas schemas, RowSource rows, FieldSearch search, FieldIndexMaintainer indexes) {
@@ -101,7 +105,10 @@ final class FieldSearchStep {
     private void scan(byte[] prefix, BiConsumer<byte[], byte[]> visitor) {
         rows.scan(RowKeys.after(RowKeys.with(prefix, search.after())), RowKeys.end(prefix), false, (key, row) -> {
             visitor.accept(key, row);
-            if (--rowsLeft == 0 || matches == search.limit() || bytes >= ShardRowPage.FULL_BYTES) {
+            if (--rowsLeft == 0
+                    || matches == search.limit()
+                    || bytes >= ShardRowPage.FULL_BYTES
+                    || uncomparedBytes >= MAX_UNCOMPARED_BYTES) {
                 next = RowKeys.textAt(key, prefix.length);
             }
             return next == null;
@@ -115,6 +122,7 @@ final class FieldSearchStep {
             byte[] value = encoder.encode(state.bytes());
             candidates.add(new ShardRowPage.Item(key, value));
             matches += hash == 0 ? 0 : 1;
+            uncomparedBytes += hash == 0 ? row.length : 0;
             bytes += key.length + value.length;
         } else {
             bytes += row.length;

@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /**
- * Determines how many scans of one shard a queue may hold. The capacity is an amount of work, so it is larger for short
+ * Determines how many scans a queue may hold. The capacity is an amount of work, so it is larger for short
  * scans. Not thread-safe.
  */
 public final class ScanCapacity {
@@ -18,14 +18,35 @@ public final class ScanCapacity {
     /** The number of steps that the queued scans may need in total, if each is as long as the active ones. */
     private static final int MAX_BACKLOG_STEPS = 400;
 
-    /** After this many refusals, the capacity falls to a quarter, so that little is left when the searches stop. */
-    private static final int OVERLOAD_REFUSALS = 32;
-
     /** An overload ends when the queue is almost empty, and has refused nothing for this long. */
     private static final long CALM_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+    /** After this many refusals, the capacity falls to a quarter, so that little is left when the searches stop. */
+    private final int overloadRefusals;
+
+    /** The number of scans that still fit during an overload, however long they are. */
+    private final int overloadMinimum;
+
     private long recentRefusals;
     private long lastRefusalNanos;
+
+    private ScanCapacity(int overloadRefusals, int overloadMinimum) {
+        this.overloadRefusals = overloadRefusals;
+        this.overloadMinimum = overloadMinimum;
+    }
+
+    static ScanCapacity ofShard() {
+        return new ScanCapacity(32, 2);
+    }
+
+    /** Is stricter in an overload than a shard, because each caller sees only its own part of the load. */
+    public static ScanCapacity ofCaller() {
+        return new ScanCapacity(8, 1);
+    }
+
+    public boolean isOverloaded() {
+        return recentRefusals >= overloadRefusals;
+    }
 
     /** Records that a scan has entered the queue, which now has the given size. */
     public void onArrival(int size, long nowNanos) {
@@ -40,16 +61,19 @@ public final class ScanCapacity {
      * @param steps the number of steps that each active scan has run, in descending order
      */
     public int limit(IntStream steps) {
-        boolean isOverloaded = recentRefusals >= OVERLOAD_REFUSALS;
-        int length = steps.skip(isOverloaded ? 0 : MAX_ACTIVE / 2).findFirst().orElse(0);
-        int scans = Math.max(MAX_ACTIVE, MAX_BACKLOG_STEPS / Math.max(1, length));
-        return Math.min(MAX_SCANS, isOverloaded ? scans / 4 : scans);
+        int length = steps.skip(isOverloaded() ? 0 : MAX_ACTIVE / 2).findFirst().orElse(0);
+        int scans = MAX_BACKLOG_STEPS / Math.max(1, length);
+        return Math.min(MAX_SCANS, isOverloaded() ? Math.max(overloadMinimum, scans / 4) : Math.max(MAX_ACTIVE, scans));
+    }
+
+    public void onRefusal(long nowNanos) {
+        lastRefusalNanos = nowNanos;
+        recentRefusals++;
     }
 
     /** Records a refusal, and returns the failure for the refused search. */
     public RaftException refuse(String message, long nowNanos) {
-        lastRefusalNanos = nowNanos;
-        recentRefusals++;
+        onRefusal(nowNanos);
         EntityReadCounters.REFUSED_SCANS.increment();
         return new RaftException(RaftException.Kind.OVERLOADED, RaftException.Certainty.RETRY, null, message, null);
     }

@@ -54,7 +54,7 @@ public final class ScanQueue {
     private final NavigableSet<Step> steps = new TreeSet<>(Step.FURTHEST_FIRST);
     private boolean isRunning;
 
-    private final ScanCapacity capacity = new ScanCapacity();
+    private final ScanCapacity capacity = ScanCapacity.ofShard();
     private long lastNumber;
     private long busyUntilNanos;
     private long seenBatches;
