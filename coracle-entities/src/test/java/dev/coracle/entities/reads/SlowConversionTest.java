@@ -18,6 +18,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -68,6 +70,7 @@ class SlowConversionTest {
             .index("customer")
             .migrate(V1.Order.class, this::convert);
 
+    private final ExecutorService callbacks = Executors.newSingleThreadExecutor();
     private RaftHost host;
     private HostClient client;
 
@@ -102,6 +105,7 @@ class SlowConversionTest {
         client = HostClient.builder()
                 .addresses(List.of(address))
                 .requestTimeout(LIMIT)
+                .callbackExecutor(callbacks)
                 .open();
     }
 
@@ -110,6 +114,7 @@ class SlowConversionTest {
         release.complete(true);
         client.close();
         host.close();
+        callbacks.shutdown();
     }
 
     private List<CompletableFuture<Page<String, Order>>> search(Entities<Order> orders, int times) {
@@ -131,7 +136,8 @@ class SlowConversionTest {
         Entities<Order> orders = isHost ? Entities.of(host, type) : Entities.of(client, type);
         var searches = search(orders, 5);
 
-        orders.of("new").call(new Place("ann")).join();
+        var command = orders.of("new").call(new Place("ann")).thenApply(none -> true);
+        Await.until("the command's callback runs", command::isDone);
         assertThat(orders.of("new").find().join()).contains(new Order("ann", 900));
         assertThat(conversions).hasValue(1);
 

@@ -4,8 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.RaftException;
 import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.FieldSearch;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import dev.coracle.entities.internal.format.ShardResponse;
+import dev.coracle.entities.internal.rows.RowStore;
+import dev.coracle.entities.internal.shard.InMemoryShard;
+import dev.coracle.entities.internal.shard.ShardAccess;
+import dev.coracle.entities.reads.Orders;
 import dev.coracle.internal.command.EntityReadCounters;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -133,6 +141,28 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
         }
         drain();
         assertThat(failures).isEmpty();
+    }
+
+    @Test
+    void aStepLeavesAbout64KibToTheCaller() {
+        InMemoryShard shard = ShardAccess.withSchemas(new InMemoryShard(Orders.type(1), "orders/0"), 10);
+        var codec = shard.state().schemas.own.state;
+        Orders.Customer customer = new Orders.Customer("c".repeat(2048));
+        byte[] order = codec.plain.encode(new Orders.V1.Order(Orders.Status.PAYING, Optional.of(customer), 5, 0));
+        byte[] row = RowValueFormats.STATE.encode(
+                new RowValueFormats.State(1, SchemaTaggedValue.byId(codec.schema.id, order)));
+        ((RowStore) ShardAccess.rowsOf(shard))
+                .write(IntStream.range(0, 100)
+                        .mapToObj(i -> new Batch.Write(RowKeys.state("k" + i), row))
+                        .toList());
+
+        FieldSearch search = new FieldSearch("amount", 1, "", 1, List.of(), codec.schema.id);
+        ShardResponse response =
+                shard.queryAsync(search, TIMEOUT).toCompletableFuture().join();
+
+        FieldSearch.Candidates candidates = FieldSearch.Candidates.CODEC.decode(response.orThrow());
+        assertThat(candidates.states()).hasSize(32);
+        assertThat(candidates.next()).isNotNull();
     }
 
     @Test
