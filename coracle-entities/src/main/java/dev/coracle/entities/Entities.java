@@ -128,10 +128,9 @@ public interface Entities<S> {
     interface Selection<S> {
         /**
          * Lists the matching entities in the order of their keys, as {@link Entities#list} does. Without a complete
-         * index, each shard is scanned in several requests, and the timeout applies to each of them, but not to the wait behind other
-         * scans. Cancelling the
-         * future stops the scan. If a queue of scans is full, the future fails with a {@code RaftException} of
-         * kind {@code OVERLOADED}.
+         * index, each shard is scanned in several requests. The timeout applies to each of them, but does not limit the
+         * wait behind other scans. Cancelling the future stops the scan. If a queue of scans is full, the future fails
+         * with a {@code RaftException} of kind {@code OVERLOADED}.
          *
          * @param after the key after which the page starts, or an empty string for the first page
          * @param limit the maximum number of entries

@@ -160,6 +160,25 @@ class SlowConversionTest {
         assertThat(orders.where("customer", "c7").list("", 10).join().keys()).containsExactly("k7");
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void blockedCallbacksOfEndedScansDoNotDelayOtherScans(boolean areCancelled) {
+        Entities<Order> orders = Entities.of(host, type);
+        var searches = search(orders, 8);
+        var nested = searches.stream()
+                .map(search -> search.handle((page, failure) ->
+                        orders.where("customer", "c8").list("", 10).join().keys()))
+                .toList();
+        if (areCancelled) {
+            searches.forEach(search -> new Thread(() -> search.cancel(false)).start());
+            Await.until("the cancellations", () -> searches.stream().allMatch(CompletableFuture::isDone));
+        }
+        release.complete(true);
+
+        Await.until("the nested searches end", () -> nested.stream().allMatch(CompletableFuture::isDone));
+        nested.forEach(keys -> assertThat(keys.join()).containsExactly("k8"));
+    }
+
     @Test
     void closingTheClientEndsActiveAndWaitingScans() {
         var searches = search(Entities.of(client, type), 20);

@@ -32,14 +32,13 @@ public final class ComparisonQueue {
     /** The capacity counts this much elapsed time as one step, because the cost of a conversion varies widely. */
     private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** Outside an overload, time counts only once a scan has been queued this long, because a cold JVM is slow. */
+    /** Until the oldest scan has been queued this long, only an overload makes time count. A cold JVM is slow. */
     private static final long WARM_UP_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /** The number of processors that all queues of this process may use. */
     private static final double PROCESSORS = Runtime.getRuntime().availableProcessors() / 4.0;
 
     private static final AtomicInteger RUNNING_QUEUES = new AtomicInteger();
-    private static final CancellationException ENDED = new CancellationException("the search has ended");
 
     private record Step(Scan scan, long number, BooleanSupplier work, CompletableFuture<Boolean> done) {}
 
@@ -50,6 +49,7 @@ public final class ComparisonQueue {
     private final ScanCapacity capacity = ScanCapacity.ofCaller();
     private long lastNumber;
     private long lastUpdateNanos;
+    private boolean hasArrivalSinceRefusal;
     private boolean isRunning;
     private boolean isPaused;
 
@@ -63,6 +63,7 @@ public final class ComparisonQueue {
     final class Scan {
         private final Supplier<String> advice;
         private final Queue<Step> steps = new ArrayDeque<>(0);
+        private BooleanSupplier isAbandoned = () -> false;
         private boolean hasEntered;
         private long enteredNanos;
 
@@ -81,12 +82,20 @@ public final class ComparisonQueue {
             this.advice = advice;
         }
 
+        /** Drops this scan once the condition holds, because a blocking callback can delay the call of {@link #end}. */
+        void abandonWhen(BooleanSupplier condition) {
+            synchronized (ComparisonQueue.this) {
+                isAbandoned = condition;
+            }
+        }
+
         /** Enters the queue if this scan has not done so yet, and returns whether the scan is active. */
         boolean enter() {
             synchronized (ComparisonQueue.this) {
                 if (!hasEntered && failure == null) {
                     enteredNanos = chargeElapsedTime();
                     hasEntered = true;
+                    hasArrivalSinceRefusal = true;
                     scans.add(this);
                     EntityReadCounters.QUEUED_SCANS.increment();
                     capacity.onArrival(scans.size(), enteredNanos);
@@ -116,14 +125,14 @@ public final class ComparisonQueue {
         /** Leaves the queue when the search has ended, with the given failure or with none. */
         void end(@Nullable Throwable outcome) {
             synchronized (ComparisonQueue.this) {
-                // A shard may refuse so many searches that this queue would never notice the overload.
+                // Count a shard's refusal too, because this queue might otherwise never notice the overload.
                 if (failure == null
                         && outcome != null
                         && RaftException.of(outcome).kind() == RaftException.Kind.OVERLOADED) {
                     capacity.onRefusal(environment.nanoTime());
                 }
-                remove(this, ENDED);
-                if (hasEntered) {
+                if (hasEntered || outcome != null) {
+                    remove(this, new CancellationException());
                     update();
                 }
             }
@@ -155,6 +164,10 @@ public final class ComparisonQueue {
 
     /** Refuses the scans beyond the capacity, and starts a slice if the queue is idle and has work. */
     private void update() {
+        List<Scan> abandoned = active().stream()
+                .filter(scan -> scan.isAbandoned.getAsBoolean())
+                .toList();
+        abandoned.forEach(scan -> remove(scan, new CancellationException()));
         long nowNanos = chargeElapsedTime();
         boolean countsTime =
                 capacity.isOverloaded() || (!scans.isEmpty() && nowNanos - scans.get(0).enteredNanos >= WARM_UP_NANOS);
@@ -162,8 +175,10 @@ public final class ComparisonQueue {
                 active().stream().mapToInt(scan -> countsTime ? (int) (scan.usedNanos / STEP_NANOS) : 0));
         while (scans.size() > limit) {
             Scan last = scans.get(scans.size() - 1);
-            String message = "where: this process's queue of scans is full; " + last.advice.get();
-            remove(last, capacity.refuse(message, nowNanos));
+            String message = "where: the caller's queue of scans is full; " + last.advice.get();
+            // Only continued arrivals are an overload. One burst must not cost the active scans their places.
+            remove(last, hasArrivalSinceRefusal ? capacity.refuse(message, nowNanos) : ScanCapacity.refusal(message));
+            hasArrivalSinceRefusal = false;
         }
         Step step = active().stream()
                 .map(scan -> scan.steps.peek())

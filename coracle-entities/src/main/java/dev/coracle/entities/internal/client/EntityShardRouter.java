@@ -34,7 +34,7 @@ public final class EntityShardRouter {
             throw new UnsupportedOperationException("this connection only sends requests");
         }
 
-        /** Returns null in a unit test, where a search compares the states immediately. All shards use the first one's. */
+        /** Returns the type's queue of comparisons, or null in a unit test. Searches use the queue of shard 0. */
         default @Nullable ComparisonQueue comparisons() {
             return null;
         }

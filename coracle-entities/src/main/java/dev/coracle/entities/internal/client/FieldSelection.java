@@ -55,13 +55,24 @@ record FieldSelection<S>(
                 return null;
             });
         });
-        var unused = page.whenComplete((result, failure) -> {
+        // The application's callbacks may block, so they must run after the scan has left the queue.
+        CompletableFuture<Page<String, S>> result = page.newIncompleteFuture();
+        var unused = page.whenComplete((value, failure) -> {
             shards.forEach(shard -> shard.cancel(false));
             if (scan != null) {
                 scan.end(failure);
             }
+            if (failure == null) {
+                result.complete(value);
+            } else {
+                result.completeExceptionally(failure);
+            }
         });
-        return page;
+        if (scan != null) {
+            scan.abandonWhen(result::isDone);
+        }
+        var unusedCancellation = result.whenComplete((value, failure) -> page.cancel(false));
+        return result;
     }
 
     private String advice() {
@@ -85,7 +96,7 @@ record FieldSelection<S>(
         private boolean hasMore;
         private boolean isComplete;
 
-        /** Whether the shard cannot compare some states. An unusable schema shows that, and so does a mismatch. */
+        /** Set once a response has listed a schema that the shard cannot compare, or a state has not matched. */
         private boolean isScan;
 
         /** The rest of the last response, if it must be compared in the queue. */

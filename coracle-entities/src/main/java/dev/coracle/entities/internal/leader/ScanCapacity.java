@@ -18,7 +18,7 @@ public final class ScanCapacity {
     /** The number of steps that the queued scans may need in total, if each is as long as the active ones. */
     private static final int MAX_BACKLOG_STEPS = 400;
 
-    /** An overload ends when the queue is almost empty, and has refused nothing for this long. */
+    /** An overload ends when a scan arrives at an almost empty queue that has refused nothing for this long. */
     private static final long CALM_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /** After this many refusals, the capacity falls to a quarter, so that little is left when the searches stop. */
@@ -39,7 +39,7 @@ public final class ScanCapacity {
         return new ScanCapacity(32, 2);
     }
 
-    /** Is stricter in an overload than a shard, because each caller sees only its own part of the load. */
+    /** Returns a capacity that is stricter in an overload, because each caller sees only its own part of the load. */
     public static ScanCapacity ofCaller() {
         return new ScanCapacity(8, 1);
     }
@@ -56,7 +56,8 @@ public final class ScanCapacity {
     }
 
     /**
-     * Returns the current capacity. The median active scan shows the length of a scan, or in an overload the longest.
+     * Returns the current capacity. Estimates a scan's length from the median active scan, or from the longest during an
+     * overload.
      *
      * @param steps the number of steps that each active scan has run, in descending order
      */
@@ -71,9 +72,14 @@ public final class ScanCapacity {
         recentRefusals++;
     }
 
-    /** Records a refusal, and returns the failure for the refused search. */
+    /** Counts a refusal towards an overload, and returns its {@linkplain #refusal failure}. */
     public RaftException refuse(String message, long nowNanos) {
         onRefusal(nowNanos);
+        return refusal(message);
+    }
+
+    /** Returns the failure for a refused search, and counts it in the metrics. */
+    public static RaftException refusal(String message) {
         EntityReadCounters.REFUSED_SCANS.increment();
         return new RaftException(RaftException.Kind.OVERLOADED, RaftException.Certainty.RETRY, null, message, null);
     }

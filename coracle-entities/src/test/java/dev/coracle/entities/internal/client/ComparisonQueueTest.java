@@ -81,6 +81,16 @@ class ComparisonQueueTest {
     }
 
     @Test
+    void theRefusalsOfOneBurstAreNoOverload() {
+        var steps = start(100);
+        simulation.run(Duration.ofMinutes(1));
+        start(1);
+
+        assertThat(refusals(steps)).isEqualTo(92);
+        assertThat(countActive()).isEqualTo(8);
+    }
+
+    @Test
     void anOverloadLeavesOneLongScanAndEndsAfterACalmPeriod() {
         start(8);
         simulation.run(Duration.ofMinutes(1));
