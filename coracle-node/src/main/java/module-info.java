@@ -15,6 +15,7 @@ module dev.coracle.node {
             dev.coracle.testkit;
     exports dev.coracle.node.text to
             dev.coracle,
+            dev.coracle.cli,
             dev.coracle.commands,
             dev.coracle.entities,
             dev.coracle.junit,

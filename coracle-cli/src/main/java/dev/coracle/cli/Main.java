@@ -1,5 +1,7 @@
 package dev.coracle.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.coracle.ClusterKind;
 import dev.coracle.benchmarks.BenchCommand;
 import dev.coracle.cli.torture.TortureCommand;
@@ -14,10 +16,7 @@ import dev.coracle.server.LocksCommand;
 import dev.coracle.server.MemstoreCommand;
 import dev.coracle.server.StoreCommand;
 import dev.coracle.store.StoreInspector;
-import java.io.PrintStream;
 import java.io.PrintWriter;
-import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
 import java.security.Security;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -72,7 +71,7 @@ public final class Main {
             System.err.println("coracle: " + e.getMessage());
             System.exit(CommandLine.ExitCode.USAGE);
         }
-        int status = run(writer(System.out), writer(System.err), arguments);
+        int status = run(new PrintWriter(System.out, true, UTF_8), new PrintWriter(System.err, true, UTF_8), arguments);
         // Exit explicitly, because a command may leave threads running.
         LoggingConfigurer.stop();
         System.exit(status);
@@ -146,13 +145,5 @@ public final class Main {
         err.println("coracle: " + command.getCommandName() + " failed unexpectedly");
         failure.printStackTrace(err);
         return CommandLine.ExitCode.SOFTWARE;
-    }
-
-    private static PrintWriter writer(PrintStream stream) {
-        // Use UTF-8 instead of ASCII. Java 17 defaults to ASCII if no locale is set, and would then print a question
-        // mark for each non-ASCII character.
-        Charset charset = Charset.defaultCharset();
-        return new PrintWriter(
-                stream, true, charset.equals(StandardCharsets.US_ASCII) ? StandardCharsets.UTF_8 : charset);
     }
 }

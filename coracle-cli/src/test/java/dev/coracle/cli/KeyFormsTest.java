@@ -11,7 +11,6 @@ import dev.coracle.TlsFiles;
 import dev.coracle.examples.counter.Counter;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -82,13 +81,13 @@ class KeyFormsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"UTF-8, CRLF", "UTF-16LE, CRLF", "UTF-16BE, CR"})
-    void asEditorsSaveThem(Charset charset, String lineEnd) throws Exception {
+    @CsvSource({"CRLF", "CR"})
+    void asEditorsSaveThem(String lineEnd) throws Exception {
         UnaryOperator<String> saved = text -> '\ufeff' + text.replace("\n", lineEnd.equals("CR") ? "\r" : "\r\n");
         String text = Files.readString(FIXTURES.resolve("traditional.key"))
                 + Files.readString(FIXTURES.resolve("member.pem"));
-        Path both = Files.writeString(directory.resolve("both"), saved.apply(text), charset);
-        use(both, both, both, Files.writeString(directory.resolve("password"), saved.apply("secret\n"), charset));
+        Path both = Files.writeString(directory.resolve("both"), saved.apply(text));
+        use(both, both, both, Files.writeString(directory.resolve("password"), saved.apply("secret\n")));
     }
 
     private static void use(Path certificate, Path key, Path authorities, Path password) throws Exception {

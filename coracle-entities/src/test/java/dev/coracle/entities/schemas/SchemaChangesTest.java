@@ -571,7 +571,10 @@ class SchemaChangesTest {
         assertThat(first)
                 .contains("state: record Account\n  cents: long\n  fax: String\n")
                 .doesNotContain("Note");
-        Files.writeString(file, first.replace("\n", "\r\n"), UTF_16);
+        Files.writeString(file, first, UTF_16);
+        assertThatThrownBy(() -> TestEntities.checkSchema(One.TYPE, file))
+                .hasMessageContainingAll(file.toString(), "save it as UTF-8");
+        Files.writeString(file, '\ufeff' + first.replace("\n", "\r\n"));
         assertThatThrownBy(() -> TestEntities.checkSchema(Two.UNDECLARED, file))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContainingAll(".droppedField(Account.class, \"fax\")", "\"notes\"", "\"Book\"");

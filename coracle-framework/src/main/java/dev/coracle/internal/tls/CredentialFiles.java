@@ -1,9 +1,9 @@
 package dev.coracle.internal.tls;
 
 import dev.coracle.node.Clock;
+import dev.coracle.node.text.Utf8Text;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -147,10 +147,10 @@ public final class CredentialFiles {
         if (passwordFile == null) {
             return password;
         }
-        byte[] bytes = read(passwordFile);
-        boolean utf16 = bytes.length > 0 && (bytes[0] == (byte) 0xff || bytes[0] == (byte) 0xfe);
-        String text = new String(bytes, utf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8);
-        return text.replace("\ufeff", "").lines().findFirst().orElse("");
+        return Utf8Text.decode(passwordFile, read(passwordFile))
+                .lines()
+                .findFirst()
+                .orElse("");
     }
 
     private X509ExtendedKeyManager keys(String secret, boolean reloading) throws IOException {

@@ -1,12 +1,10 @@
 package dev.coracle.entities.internal.schema;
 
-import static java.nio.charset.StandardCharsets.UTF_16;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import dev.coracle.entities.internal.conversion.SchemaTypeNode;
 import dev.coracle.entities.internal.conversion.SchemaTypeNode.Field;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.SchemaHistory;
+import dev.coracle.node.text.Utf8Text;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,9 +45,7 @@ public final class SchemaTextFile {
         RecordedSchemas recorded = RecordedSchemas.empty(version);
         String stored = "";
         if (Files.exists(file)) {
-            byte[] bytes = Files.readAllBytes(file);
-            // The byte order mark of UTF-16 consists of the bytes 0xFE and 0xFF.
-            stored = new String(bytes, bytes.length > 1 && (bytes[0] | 1) == -1 ? UTF_16 : UTF_8).replace("\uFEFF", "");
+            stored = Utf8Text.decode(file, Files.readAllBytes(file));
             // If the file describes this version, use the version's own schemas instead of the plain text.
             String former = print(version).replace(HEADER, FORMER_HEADER);
             String current = print(version) + SchemaFileHistory.print(recorded.withOwnVersion(true));

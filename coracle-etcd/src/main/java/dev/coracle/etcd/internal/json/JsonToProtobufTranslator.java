@@ -10,10 +10,10 @@ import dev.coracle.etcd.internal.json.ProtobufMessageSchema.Field;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
-import java.io.Reader;
+import java.io.InputStream;
+import java.io.InputStreamReader;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.BitSet;
 
@@ -29,8 +29,6 @@ public final class JsonToProtobufTranslator {
     private static final int MAX_ERROR_CHARS = 200;
     private static final int BUFFER_BYTES = 64;
 
-    private static final byte[] BYTE_ORDER_MARK = {(byte) 0xef, (byte) 0xbb, (byte) 0xbf};
-
     private final ProtobufMessageSchema type;
     private final byte[] body;
     private final int length;
@@ -40,8 +38,6 @@ public final class JsonToProtobufTranslator {
         this.type = type;
         this.body = body;
         this.length = length;
-        int mark = BYTE_ORDER_MARK.length;
-        position = Arrays.equals(body, 0, Math.min(mark, length), BYTE_ORDER_MARK, 0, mark) ? mark : 0;
     }
 
     /** Whether anything but white space is left. */
@@ -59,7 +55,8 @@ public final class JsonToProtobufTranslator {
      */
     public byte[] next() {
         try {
-            return message(new JsonReader(new Source()), type, 0).toByteArray();
+            return message(new JsonReader(new InputStreamReader(new Source(), StandardCharsets.UTF_8)), type, 0)
+                    .toByteArray();
         } catch (IOException e) {
             // Replace Gson's message, which is addressed to programmers who call Gson.
             throw malformed("it is not valid JSON, before byte " + position);
@@ -189,12 +186,7 @@ public final class JsonToProtobufTranslator {
     }
 
     private static StatusRuntimeException malformed(String rule) {
-        String cut = rule.length() > MAX_ERROR_CHARS ? rule.substring(0, MAX_ERROR_CHARS) + "..." : rule;
-        // The input was read as one character per byte, so decode it as UTF-8 for display. Leave it as it is if it has
-        // a character above 0xff, which can only come from a JSON escape.
-        String shown = cut.chars().allMatch(c -> c <= 0xff)
-                ? new String(cut.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8)
-                : cut;
+        String shown = rule.length() > MAX_ERROR_CHARS ? rule.substring(0, MAX_ERROR_CHARS) + "..." : rule;
         return Status.INVALID_ARGUMENT
                 .withDescription("the request is malformed: " + shown)
                 .asRuntimeException();
@@ -202,20 +194,21 @@ public final class JsonToProtobufTranslator {
 
     /**
      * Supplies the request body to Gson. Each read stops after a closing brace, so that Gson does not buffer the start
-     * of the next JSON object. Bytes are passed as characters without UTF-8 decoding, because all relevant names and
-     * values are ASCII.
+     * of the next JSON object. Gson skips a byte order mark.
      */
-    private final class Source extends Reader {
+    private final class Source extends InputStream {
         @Override
-        public int read(char[] target, int offset, int wanted) {
+        public int read(byte[] target, int offset, int wanted) {
             int count = 0;
             while (count < wanted && position < length && (count == 0 || body[position - 1] != '}')) {
-                target[offset + count++] = (char) (body[position++] & 0xff);
+                target[offset + count++] = body[position++];
             }
             return count == 0 && wanted > 0 ? -1 : count;
         }
 
         @Override
-        public void close() {}
+        public int read() {
+            return position < length ? body[position++] & 0xff : -1;
+        }
     }
 }

@@ -5,10 +5,10 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.dataformat.toml.TomlMapper;
 import dev.coracle.commands.DurationConverter;
+import dev.coracle.node.text.Utf8Text;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigDecimal;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -64,8 +64,12 @@ final class TomlTable {
             if (bytes.length > MAX_FILE_BYTES) {
                 throw new ConfigException(file + ": is too large, must be at most " + MAX_FILE_BYTES + " bytes");
             }
-            String source = decoded(bytes);
+            // No-break spaces come from pasting a web page. As tabs, they are valid between tokens, but not in values.
+            String source =
+                    Utf8Text.decode(file, bytes).replaceAll("\r\n?", "\n").replace('\u00a0', '\t');
             return new TomlTable(file, source, "", new TomlMapper().readTree(source), keys, advice);
+        } catch (IllegalArgumentException e) {
+            throw new ConfigException(String.valueOf(e.getMessage()));
         } catch (NoSuchFileException e) {
             throw new ConfigException(file + ": there is no such file");
         } catch (JsonProcessingException e) {
@@ -75,24 +79,6 @@ final class TomlTable {
         } catch (IOException e) {
             throw new ConfigException(file + ": cannot be read: " + e);
         }
-    }
-
-    /**
-     * Decodes a configuration file as UTF-8, or as UTF-16 if it starts with a UTF-16 byte-order mark. Any line endings
-     * are accepted.
-     *
-     * <p>No-break spaces, which often come from pasting a web page, are replaced with tabs. Undecodable bytes are
-     * replaced with U+FFFD. {@link #legible} later rejects a value that contains a tab or U+FFFD.
-     */
-    private static String decoded(byte[] bytes) {
-        boolean wide = bytes.length >= 2
-                && ((bytes[0] == (byte) 0xfe && bytes[1] == (byte) 0xff)
-                        || (bytes[0] == (byte) 0xff && bytes[1] == (byte) 0xfe));
-        String text = new String(bytes, wide ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8)
-                .replace("\r\n", "\n")
-                .replace('\r', '\n')
-                .replace('\u00a0', '\t');
-        return text.startsWith("\ufeff") ? text.substring(1) : text;
     }
 
     /** Returns the table at {@code key}, or null if there is none. The table may contain only {@code keys}. */
@@ -145,7 +131,7 @@ final class TomlTable {
             if (verbatim && !element.isTextual() && !(element.isNumber() && isSpelled(key, element.asText()))) {
                 throw bad(key, "must be a string in quotes");
             }
-            texts.add(legible(key, element.asText()));
+            texts.add(withoutControlCharacters(key, element.asText()));
         }
         return texts;
     }
@@ -226,13 +212,10 @@ final class TomlTable {
         if (!value.isTextual()) {
             throw bad(key, "must be a string");
         }
-        return legible(key, value.textValue());
+        return withoutControlCharacters(key, value.textValue());
     }
 
-    private String legible(String key, String text) throws ConfigException {
-        if (text.indexOf('\ufffd') >= 0) {
-            throw bad(key, "has characters that are not valid UTF-8; save the file in that encoding");
-        }
+    private String withoutControlCharacters(String key, String text) throws ConfigException {
         if (text.chars().anyMatch(Character::isISOControl)) {
             throw bad(
                     key,

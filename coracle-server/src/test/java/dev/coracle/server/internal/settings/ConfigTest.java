@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.coracle.Member;
 import dev.coracle.server.internal.base.NetworkAddressParser;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -83,9 +84,6 @@ class ConfigTest {
         String text = "# Réglages\n[raft_config]\nelection_tick = 7\n";
         List<byte[]> saved = List.of(
                 ("\ufeff" + text).getBytes(StandardCharsets.UTF_8),
-                ("\ufeff" + text).getBytes(StandardCharsets.UTF_16LE),
-                ("\ufeff" + text).getBytes(StandardCharsets.UTF_16BE),
-                text.getBytes(StandardCharsets.ISO_8859_1),
                 text.replace("\n", "\r\n").getBytes(StandardCharsets.UTF_8),
                 text.replace("\n", "\r").getBytes(StandardCharsets.UTF_8),
                 text.replace(" =", "\u00a0=").getBytes(StandardCharsets.UTF_8));
@@ -94,8 +92,12 @@ class ConfigTest {
             Files.write(file, bytes);
             assertThat(read(file).electionTicks()).isEqualTo(7);
         }
-        Files.write(file, "cluster_id = 'é'".getBytes(StandardCharsets.ISO_8859_1));
-        assertThatThrownBy(() -> read(file)).hasMessageContaining("cluster_id", "not valid UTF-8");
+        for (Charset other : List.of(StandardCharsets.UTF_16, StandardCharsets.ISO_8859_1)) {
+            Files.writeString(file, text, other);
+            assertThatThrownBy(() -> read(file))
+                    .isInstanceOf(ConfigException.class)
+                    .hasMessage(file + ": is not text in UTF-8; save it as UTF-8");
+        }
     }
 
     @Test

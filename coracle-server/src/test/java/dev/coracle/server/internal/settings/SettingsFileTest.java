@@ -57,7 +57,7 @@ class SettingsFileTest {
         for (OptionSpec option : command.getCommandSpec().options()) {
             String key = option.names()[option.usageHelp() ? 1 : 0].substring(2).replace('-', '_');
             Class<?> type = option.auxiliaryTypes()[0];
-            List<String> wrong = new ArrayList<>(List.of("{}", "[{ a = 1 }]", "[[1]]", "'é'", "nan"));
+            List<String> wrong = new ArrayList<>(List.of("{}", "[{ a = 1 }]", "[[1]]", "'\t'", "nan"));
             wrong.add(option.typeInfo().isBoolean() ? "1" : "true");
             wrong.addAll(option.isMultiValue() ? List.of() : List.of("['1', '2']"));
             wrong.addAll(
@@ -76,7 +76,6 @@ class SettingsFileTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            memstore.data_dir = 'données'                          | memstore.data_dir     | not valid UTF-8
             memstore.data_dir = "c:\\new"                          | memstore.data_dir     | control character
             memstore.data_dir = 'a\302\240b'                       | memstore.data_dir     | no-break space
             memstore.data_dir = '~/data'                           | memstore.data_dir     | only a shell
@@ -123,7 +122,7 @@ class SettingsFileTest {
             max_entry_bytes = '64KiB'          | --max-entry-bytes | 65536
             segment_bytes = 8_192              | --segment-bytes   | 8192
             companions = 'a:1,b:1'             | --companions      | [a:1, b:1]
-            cluster_name = 2024 # année        | --cluster-name    | 2024
+            cluster_name = 2024 # the year        | --cluster-name    | 2024
             cluster_name = 1.5                 | --cluster-name    | 1.5
             priority = '7'; web_server = ''    | --priority        | 7
             snapshot_entries = 1_000           | --snapshot-entries | 1000
