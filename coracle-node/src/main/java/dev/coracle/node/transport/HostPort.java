@@ -1,7 +1,9 @@
 package dev.coracle.node.transport;
 
+import java.net.InetAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -86,6 +88,18 @@ public record HostPort(String host, int port) {
     /** Tells whether the host is a wildcard such as {@code 0.0.0.0}, which stands for all addresses of the machine. */
     public boolean isWildcard() {
         return WILDCARDS.contains(host);
+    }
+
+    /**
+     * Tells whether the host resolves to a loopback address, which no other machine can reach. A wildcard is not a
+     * loopback address, and neither is a name that does not resolve yet. May block to resolve the name.
+     */
+    public boolean isLoopback() {
+        try {
+            return InetAddress.getByName(host).isLoopbackAddress();
+        } catch (UnknownHostException e) {
+            return false;
+        }
     }
 
     /**
