@@ -17,12 +17,13 @@ import java.util.function.Function;
  */
 public final class AsyncDnsResolver {
     /** The instance that uses the JVM's resolver. It is shared by the whole process, like the JVM's DNS cache. */
-    public static final AsyncDnsResolver SYSTEM = new AsyncDnsResolver(AsyncDnsResolver::askSystem);
+    public static final AsyncDnsResolver SYSTEM =
+            new AsyncDnsResolver(DaemonThreadFactory.shared("coracle-name"), AsyncDnsResolver::askSystem);
 
     /** The maximum number of concurrent lookups. Beyond it, further names are reported as unknown. */
     private static final int MAX_LOOKUPS = 256;
 
-    private final ThreadFactory threads = DaemonThreadFactory.shared("coracle-name");
+    private final ThreadFactory threads;
     private final Function<String, List<InetAddress>> nameServer;
 
     /**
@@ -31,21 +32,21 @@ public final class AsyncDnsResolver {
      */
     private final Map<String, List<CompletableFuture<List<InetAddress>>>> waiting = new HashMap<>();
 
-    AsyncDnsResolver(Function<String, List<InetAddress>> nameServer) {
+    AsyncDnsResolver(ThreadFactory threads, Function<String, List<InetAddress>> nameServer) {
+        this.threads = threads;
         this.nameServer = nameServer;
     }
 
     /**
-     * Returns a future for a host's addresses, which are empty if the host is unknown. A caller that stops waiting
-     * should cancel the future.
+     * Returns a future for a host's addresses, which are empty if the host is unknown or no thread can be started for
+     * the lookup. A caller that stops waiting should cancel the future.
      */
     public synchronized CompletableFuture<List<InetAddress>> find(String host) {
         var futures = waiting.get(host);
         if (futures == null) {
-            if (waiting.size() == MAX_LOOKUPS) {
+            if (waiting.size() == MAX_LOOKUPS || !tryStartLookup(host)) {
                 return CompletableFuture.completedFuture(List.of());
             }
-            threads.newThread(() -> lookUp(host)).start();
             futures = new ArrayList<>();
             waiting.put(host, futures);
         }
@@ -53,6 +54,15 @@ public final class AsyncDnsResolver {
         CompletableFuture<List<InetAddress>> future = new CompletableFuture<>();
         futures.add(future);
         return future;
+    }
+
+    private boolean tryStartLookup(String host) {
+        try {
+            threads.newThread(() -> lookUp(host)).start();
+            return true;
+        } catch (OutOfMemoryError noThread) {
+            return false;
+        }
     }
 
     private void lookUp(String host) {

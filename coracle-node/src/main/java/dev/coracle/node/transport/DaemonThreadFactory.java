@@ -59,13 +59,38 @@ public final class DaemonThreadFactory {
     /**
      * Returns a pool whose threads end when idle. Its queue is unbounded, so callers must limit what they submit. A
      * task that is submitted after shutdown is not rejected, because some thread may be waiting for the task's result.
-     * Such a task runs on the submitting thread.
+     * Such a task runs on the submitting thread. So does a task for which the pool has no thread and cannot start one.
      */
     public static ThreadPoolExecutor pool(String name, int threads) {
-        ThreadPoolExecutor pool = new ThreadPoolExecutor(
-                threads, threads, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), named(name));
+        ThreadPoolExecutor pool = new Pool(name, threads);
         pool.allowCoreThreadTimeOut(true);
         pool.setRejectedExecutionHandler((task, ended) -> task.run());
         return pool;
+    }
+
+    private static final class Pool extends ThreadPoolExecutor {
+        Pool(String name, int threads) {
+            super(threads, threads, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), named(name));
+        }
+
+        @Override
+        public void execute(Runnable task) {
+            try {
+                super.execute(task);
+            } catch (OutOfMemoryError noThread) {
+                if (isShutdown()) {
+                    // The task has run on this thread, and has thrown the error itself.
+                    throw noThread;
+                }
+                if (!getQueue().contains(task)) {
+                    getQueue().add(task);
+                }
+                // Drain the whole queue, because other tasks may be waiting for the thread that did not start.
+                Runnable next;
+                while (getPoolSize() == 0 && (next = getQueue().poll()) != null) {
+                    next.run();
+                }
+            }
+        }
     }
 }

@@ -17,7 +17,7 @@ class AsyncDnsResolverTest {
         List<InetAddress> loopback = List.of(InetAddress.getLoopbackAddress());
         CompletableFuture<List<InetAddress>> late = new CompletableFuture<>();
         AtomicInteger asked = new AtomicInteger();
-        AsyncDnsResolver lookups = new AsyncDnsResolver(host -> {
+        AsyncDnsResolver lookups = new AsyncDnsResolver(DaemonThreadFactory.named("lookup"), host -> {
             asked.incrementAndGet();
             return host.equals("quick") ? loopback : late.join();
         });
@@ -32,5 +32,15 @@ class AsyncDnsResolverTest {
             assertThat(lookup.get(20, TimeUnit.SECONDS)).isEqualTo(loopback);
         }
         assertThat(asked).hasValue(11);
+    }
+
+    @Test
+    void aNameIsUnknownWhileNoThreadCanStartAndResolvesAfterwards() throws Exception {
+        List<InetAddress> loopback = List.of(InetAddress.getLoopbackAddress());
+        LimitedThreadFactory threads = new LimitedThreadFactory(0);
+        AsyncDnsResolver lookups = new AsyncDnsResolver(threads, host -> loopback);
+        assertThat(lookups.find("peer")).isCompletedWithValue(List.of());
+        threads.allow(1);
+        assertThat(lookups.find("peer").get(20, TimeUnit.SECONDS)).isEqualTo(loopback);
     }
 }

@@ -134,6 +134,8 @@ public final class GrpcTransport implements Transport {
             closeThreads();
             throw e;
         }
+        // A link could not schedule its next attempt if this thread failed to start later.
+        scheduler.prestartCoreThread();
         LOG.debug("{} listens on {}", name(), boundAddress());
     }
 

@@ -22,6 +22,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Handler;
@@ -31,6 +32,7 @@ import org.assertj.core.api.AbstractObjectAssert;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.platform.commons.support.ReflectionSupport;
 
 /** The framework's own requests. */
 @Tag("slow")
@@ -190,6 +192,35 @@ class CallTest {
                         CallException.Kind.DEADLINE,
                         ": no answer in time")
                 .matches(CallException::mayHaveArrived);
+    }
+
+    @Test
+    void aChannelThatAnErrorHasBrokenIsReplaced() throws Exception {
+        String address = open(config(2).callHandler((from, kind, request, responder) -> responder.answer(request)))
+                .boundAddress();
+        NetworkThreads threads = NetworkThreads.ofClient();
+        Dialer dialer = new Dialer(InsecureChannelCredentials.create(), threads, 1 << 20, 1);
+        try {
+            // gRPC has no API that raises an error inside a channel.
+            Object channel = ReflectionSupport.tryToReadFieldValue(
+                            Class.forName("io.grpc.internal.ForwardingManagedChannel")
+                                    .getDeclaredField("delegate"),
+                            dialer.channel(address))
+                    .get();
+            var context = (Executor)
+                    ReflectionSupport.tryToReadFieldValue(channel.getClass().getDeclaredField("syncContext"), channel)
+                            .get();
+            context.execute(() -> {
+                throw new OutOfMemoryError("of this test");
+            });
+            RpcClient calls = new RpcClient(threads, dialer, "", 1 << 20, 1);
+            assertThat(calls.call(0, 77, address, 1, bytes("x"), LONG, false)).failsWithin(LONG);
+            assertThat(calls.call(0, 77, address, 1, bytes("x"), LONG, false).get())
+                    .isEqualTo(bytes("x"));
+        } finally {
+            dialer.close(1_000);
+            threads.close(1_000);
+        }
     }
 
     @Test

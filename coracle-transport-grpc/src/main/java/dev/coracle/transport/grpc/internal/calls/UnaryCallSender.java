@@ -174,7 +174,7 @@ final class UnaryCallSender {
             onEnd.run();
             CallException failure = status.isOk() ? null : failure(status, trailers);
             SocketAddress remote = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-            if (status.getCode() == Status.Code.UNAVAILABLE || (failure != null && failure.isOtherCluster())) {
+            if (GrpcStatusTranslator.isChannelFailure(status) || (failure != null && failure.isOtherCluster())) {
                 // Discard the channel, so that the next call resolves the host name again.
                 dialer.discard(address, channel);
             } else if (trailers.containsKey(RequestDispatcher.FRAMES) && remote != null) {

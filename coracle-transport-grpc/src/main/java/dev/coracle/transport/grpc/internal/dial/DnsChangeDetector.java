@@ -80,13 +80,7 @@ public final class DnsChangeDetector {
     }
 
     private void check(Connection connection) {
-        CompletableFuture<List<InetAddress>> lookup;
-        try {
-            lookup = resolver.apply(connection.address);
-        } catch (OutOfMemoryError noThread) {
-            lookup = CompletableFuture.completedFuture(List.of());
-        }
-        var unused = lookup.thenAccept(ips -> onResolved(connection, ips));
+        var unused = resolver.apply(connection.address).thenAccept(ips -> onResolved(connection, ips));
     }
 
     /**

@@ -6,6 +6,7 @@ import io.grpc.ChannelCredentials;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
 import io.grpc.netty.NettyChannelBuilder;
+import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -75,7 +76,10 @@ final class HostResolver extends NameResolver {
 
     @Override
     public void refresh() {
-        if (lookup.isDone()) {
+        InetAddress literal = NetUtil.createInetAddressFromIpAddressString(location);
+        if (literal != null) {
+            resolved(List.of(literal));
+        } else if (lookup.isDone()) {
             lookup = AsyncDnsResolver.SYSTEM.find(location);
             var unused = lookup.thenAccept(this::resolved);
         }

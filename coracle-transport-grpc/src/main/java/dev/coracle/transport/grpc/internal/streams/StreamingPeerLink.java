@@ -354,7 +354,7 @@ public final class StreamingPeerLink extends PeerLink {
     }
 
     private void onClose(Attempt attempt, Status status) {
-        if (status.getCode() == Status.Code.UNAVAILABLE) {
+        if (GrpcStatusTranslator.isChannelFailure(status)) {
             dialer.discard(attempt.target, attempt.channel);
         }
         if (attempt == current) {

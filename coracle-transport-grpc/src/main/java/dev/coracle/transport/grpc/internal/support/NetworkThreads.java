@@ -53,7 +53,7 @@ public final class NetworkThreads {
 
     private final List<ThreadPoolExecutor> pools;
 
-    /** Fires the deadlines of requests. Its thread starts with the first task. */
+    /** Fires the deadlines of requests. */
     public final SingleThreadScheduler timer = new SingleThreadScheduler("coracle-call-timer");
 
     private volatile Consumer<Throwable> errorListener = error -> {};
@@ -71,6 +71,7 @@ public final class NetworkThreads {
         pools = List.of(handlers, replies, control);
         eventLoops = newEventLoops("coracle-net", ioThreads);
         grpcLoops = grpcThreads == 0 ? eventLoops : newEventLoops("coracle-net-grpc", grpcThreads);
+        timer.prestartCoreThread();
     }
 
     /** Creates the threads for a client, which does not listen on a port. */
@@ -85,11 +86,14 @@ public final class NetworkThreads {
 
     /**
      * Creates a group of NIO event loops. This method uses {@code NioEventLoopGroup}, which Netty 4.2 deprecates,
-     * because many applications use Netty 4.1, which lacks the replacement.
+     * because many applications use Netty 4.1, which lacks the replacement. The threads start immediately, so that a
+     * later connection does not depend on the process being able to start one.
      */
     @SuppressWarnings("deprecation")
     public static EventLoopGroup newEventLoops(String name, int threads) {
-        return new NioEventLoopGroup(threads, DaemonThreadFactory.named(name));
+        EventLoopGroup group = new NioEventLoopGroup(threads, DaemonThreadFactory.named(name));
+        group.forEach(loop -> loop.execute(() -> {}));
+        return group;
     }
 
     /**

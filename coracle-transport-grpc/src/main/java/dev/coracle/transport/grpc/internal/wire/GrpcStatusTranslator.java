@@ -66,6 +66,14 @@ public final class GrpcStatusTranslator {
         };
     }
 
+    /**
+     * Returns whether a call that ended with this status should be the last on its channel. After an unexpected error
+     * inside a channel, gRPC fails all its calls with {@code INTERNAL} permanently.
+     */
+    public static boolean isChannelFailure(Status status) {
+        return status.getCode() == Status.Code.UNAVAILABLE || status.getCode() == Status.Code.INTERNAL;
+    }
+
     /** Formats a status as one line: its description, with its cause where that adds information. */
     public static String text(Status status) {
         if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
