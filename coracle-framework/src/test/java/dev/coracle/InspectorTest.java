@@ -23,7 +23,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -93,32 +92,18 @@ class InspectorTest {
     }
 
     @Test
-    void theVersionOfTheNewestSnapshotTellsWhetherThereIsAWayBack() throws Exception {
-        whileItRuns("v", true, raft -> {
+    void metadataShowTheVersionOfTheNewestSnapshot() throws Exception {
+        try (Raft<String, Long, Journal> raft = Raft.builder(new Journal(), Codec.utf8(), Codec.int64())
+                .raftAddress("127.0.0.1:0")
+                .dataDirectory(root.resolve("v"))
+                .segmentBytes(64 << 10)
+                .start()) {
             raft.propose("one").join();
             raft.snapshot().join();
-        });
-        assertThat(metadata(root.resolve("v"), Inspector.Format.TABLE))
-                .contains("Its version | 1, a state on the heap, without client sessions\n");
-        whileItRuns("v", false, raft -> {
-            raft.propose("two").join();
-            raft.snapshot().join();
-        });
+        }
         assertThat(metadata(root.resolve("v"), Inspector.Format.TABLE))
                 .contains("Its version | 2, a state on the heap, with client sessions\n");
         assertThat(metadata(root.resolve("v"), JSON)).contains(",\"version\":2,");
-    }
-
-    private void whileItRuns(String name, boolean olderMembers, Consumer<Raft<String, Long, Journal>> action)
-            throws Exception {
-        try (Raft<String, Long, Journal> raft = Raft.builder(new Journal(), Codec.utf8(), Codec.int64())
-                .raftAddress("127.0.0.1:0")
-                .dataDirectory(root.resolve(name))
-                .segmentBytes(64 << 10)
-                .olderMembers(olderMembers)
-                .start()) {
-            action.accept(raft);
-        }
     }
 
     @Test

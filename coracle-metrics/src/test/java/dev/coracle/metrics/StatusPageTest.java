@@ -88,11 +88,17 @@ class StatusPageTest {
                 .isEqualTo(new Response(409, "text/plain; charset=utf-8", "node 9 is no member\n"));
         assertThat(post("/cluster/99999999999999999999/remove").status()).isEqualTo(404);
         assertThat(post("/cluster/1/eat").status()).isEqualTo(404);
-        assertThat(page.post("/cluster/2/remove", "cross-site").join().status()).isEqualTo(403);
+        assertThat(page.answer("POST", "/cluster/2/remove", Map.of("Sec-Fetch-Site", "cross-site")::get)
+                        .join()
+                        .status())
+                .isEqualTo(403);
         Map<String, String> foreign = Map.of("Host", "db.test", "Origin", "http://other.test");
         assertThat(page.answer("POST", "/cluster/2/remove", foreign::get).join().status())
                 .isEqualTo(403);
-        assertThat(page.readOnly().post("/cluster/2/remove", null).join().status())
+        assertThat(page.readOnly()
+                        .answer("POST", "/cluster/2/remove", name -> null)
+                        .join()
+                        .status())
                 .isEqualTo(403);
         assertThat(page.get("/nothing").join().status()).isEqualTo(404);
         assertThat(data().path("members")).hasSize(2);

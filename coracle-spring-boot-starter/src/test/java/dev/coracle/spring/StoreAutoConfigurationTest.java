@@ -179,7 +179,6 @@ class StoreAutoConfigurationTest {
             raft-address=127.0.0.1:0 request-timeout=0s    | request-timeout: PT0S must be
             raft-address=127.0.0.1:0 max-entry-bytes=2MB   | max-entry-bytes: 2097152B must not be given
             raft-address=127.0.0.1:0 dialect=raft-rs       | dialect: RAFT_RS must not be given
-            raft-address=127.0.0.1:0 older-members=true    | older-members: true must not be given
             raft-address=127.0.0.1:0 jion=x                | join
             """)
     void wrongPropertiesAreNamed(String properties, String error) {

@@ -1,8 +1,7 @@
 package dev.coracle.cli.torture;
 
 import dev.coracle.HostClient;
-import dev.coracle.examples.bank.Bank;
-import dev.coracle.examples.bank.Customers;
+import dev.coracle.cli.torture.host.AccountWorkload;
 import dev.coracle.examples.ledger.Ledger;
 import dev.coracle.examples.ledger.TransferWorkload;
 import java.io.IOException;
@@ -20,17 +19,10 @@ record BankWorkload(Runnable stop, BankWorkload.Audit audit) {
         long run() throws IOException, InterruptedException, ExecutionException;
     }
 
-    // Uses the deprecated Bank example, because only it tests timers and idempotency keys on plain state machines.
-    @SuppressWarnings("deprecation")
     static BankWorkload ofMachines(Supplier<HostClient> clients, Path statement)
             throws InterruptedException, ExecutionException {
-        Bank bank = new Bank(clients.get(), statement);
-        bank.open();
-        Customers customers = bank.serve(IN_FLIGHT);
-        return new BankWorkload(customers::stop, () -> {
-            customers.close();
-            return new Bank(clients.get(), statement).audit();
-        });
+        AccountWorkload customers = new AccountWorkload(clients.get(), IN_FLIGHT);
+        return new BankWorkload(customers::stop, () -> customers.audit(clients.get(), statement));
     }
 
     static BankWorkload ofEntities(HostClient client, Path statement) throws InterruptedException, ExecutionException {

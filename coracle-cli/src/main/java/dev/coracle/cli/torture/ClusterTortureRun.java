@@ -85,8 +85,6 @@ final class ClusterTortureRun implements TortureRun {
      * @param hasMoves whether each shard has three replicas, which are moved between hosts during the run
      * @param hasEntities whether the shards hold entities
      * @param older the jar of an older version, which all members run first and are upgraded from; null for no upgrade
-     * @param withOlderMembers whether upgraded members are started with {@code --older-members} until all members are
-     *     upgraded
      * @param folder the directory for all files of the run
      * @param mainClass the main class that accepts {@code memstore} as its first argument
      * @param confined null if this process runs in private Linux namespaces; otherwise the reason why it does not
@@ -102,7 +100,6 @@ final class ClusterTortureRun implements TortureRun {
             boolean hasMoves,
             boolean hasEntities,
             @Nullable Path older,
-            boolean withOlderMembers,
             Path folder,
             String mainClass,
             @Nullable String confined) {}
@@ -227,16 +224,13 @@ final class ClusterTortureRun implements TortureRun {
                 index,
                 process(lab, index, options.older == null),
                 lab.volume(index),
-                memberOptions(false, origin),
+                memberOptions(origin),
                 options.folder,
                 options.isLying);
     }
 
-    private List<String> memberOptions(boolean withOlderMembers, String... origin) {
+    private List<String> memberOptions(String... origin) {
         List<String> all = new ArrayList<>(options.older == null && !options.isOnDisk ? OPTIONS : FREQUENT_OPTIONS);
-        if (withOlderMembers) {
-            all.add("--older-members");
-        }
         if (options.isOnDisk) {
             all.add("--on-disk");
         }
@@ -397,7 +391,6 @@ final class ClusterTortureRun implements TortureRun {
 
     private void upgrade(TortureEnvironment lab, ProcessFaultInjector nemesis, Runnable progress)
             throws IOException, ShellException, InterruptedException {
-        boolean[] withOlderMembers = {options.withOlderMembers};
         RollingUpgradeRunner upgrade = new RollingUpgradeRunner(
                 members,
                 nemesis,
@@ -405,8 +398,7 @@ final class ClusterTortureRun implements TortureRun {
                     @Override
                     public void give(ClusterMemberProcess member, boolean isNewer) {
                         // The data directory already exists, so the restart needs no bootstrap or join options.
-                        member.replace(
-                                process(lab, member.index(), isNewer), memberOptions(isNewer && withOlderMembers[0]));
+                        member.replace(process(lab, member.index(), isNewer), memberOptions());
                     }
 
                     @Override
@@ -416,24 +408,14 @@ final class ClusterTortureRun implements TortureRun {
                         choosePorts(lab, joiner);
                         joiner.replace(
                                 process(lab, index, isNewer),
-                                memberOptions(
-                                        isNewer && withOlderMembers[0],
-                                        "--peer-addr",
-                                        through.process().raftAddress()));
+                                memberOptions("--peer-addr", through.process().raftAddress()));
                         return joiner;
                     }
                 },
                 progress,
                 text -> say("%s", text));
-        List<FaultSchedule.Move> moves = new ArrayList<>(FaultSchedule.upgrade(options.seed, options.nodes));
+        List<FaultSchedule.Move> moves = FaultSchedule.upgrade(options.seed, options.nodes);
         upgrade.run(moves, options.time);
-        if (options.withOlderMembers) {
-            say("All members are upgraded: restarting them without that option");
-            withOlderMembers[0] = false;
-            List<FaultSchedule.Move> restarts = FaultSchedule.restarts(options.seed, members.size());
-            upgrade.run(restarts, Duration.ZERO);
-            moves.addAll(restarts);
-        }
         check(
                 "every step of the upgrade was done",
                 upgrade.failures().isEmpty(),

@@ -91,19 +91,6 @@ final class FaultSchedule {
     }
 
     /**
-     * Returns a plan that restarts all members one at a time, without changing their version. It is used to test a
-     * rolling change of options.
-     */
-    static List<Move> restarts(long seed, int members) {
-        SplittableRandom random = new SplittableRandom(seed);
-        List<Move> moves = new ArrayList<>();
-        for (int i = 0; i < members; i++) {
-            moves.add(new Move(i, false, true, false, random.nextBoolean(), false));
-        }
-        return moves;
-    }
-
-    /**
      * Returns a plan for a rolling upgrade, in an order that the seed determines. The plan covers these cases:
      *
      * <ul>

@@ -105,9 +105,6 @@ public final class TortureCommand implements Callable<Integer> {
                     + " instead of injecting faults.")
     private @Nullable Path older;
 
-    @Option(names = "--older-members", description = "With --upgrade-from: the older version predates client sessions.")
-    private boolean withOlderMembers;
-
     @Option(names = "--on-disk", description = "The members keep their entries in RocksDB.")
     private boolean isOnDisk;
 
@@ -189,7 +186,6 @@ public final class TortureCommand implements Callable<Integer> {
         require(
                 older == null || faults == null,
                 "--faults: cannot be given with --upgrade-from, which selects its own faults");
-        require(!withOlderMembers || older != null, "--older-members: needs --upgrade-from");
         require(older == null || Files.isRegularFile(older), "--upgrade-from: " + older + " is not a file");
         require(
                 !isOfStore || (faults == null && !isLying && older == null),
@@ -305,9 +301,6 @@ public final class TortureCommand implements Callable<Integer> {
         if (older != null) {
             command.addAll(List.of("--upgrade-from", older.toString()));
         }
-        if (withOlderMembers) {
-            command.add("--older-members");
-        }
         Process inside = new ProcessBuilder(command)
                 .redirectOutput(ProcessBuilder.Redirect.INHERIT)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
@@ -339,7 +332,6 @@ public final class TortureCommand implements Callable<Integer> {
                 hasMoves,
                 hasEntities,
                 older == null ? null : older.toRealPath(),
-                withOlderMembers,
                 where,
                 mainClass,
                 confined);
@@ -421,8 +413,7 @@ public final class TortureCommand implements Callable<Integer> {
                 + (hasEntities ? " --entities" : "")
                 + (isOnDisk ? " --on-disk" : "")
                 + (isLying ? " --lying-disk" : "")
-                + (older == null ? "" : " --upgrade-from " + older)
-                + (withOlderMembers ? " --older-members" : "");
+                + (older == null ? "" : " --upgrade-from " + older);
     }
 
     private Path folder() throws IOException {

@@ -31,7 +31,6 @@ class TortureCommandTest {
         "--store --faults=KILL, --store: cannot be given with --faults",
         "--hosts --store, --hosts: cannot be given with --store",
         "--faults=DAMAGE, --faults: DAMAGE needs --hosts",
-        "--older-members, --older-members: needs --upgrade-from",
         "--upgrade-from=no-such.jar, --upgrade-from: no-such.jar is not a file",
         "--upgrade-from=pom.xml --faults=KILL, cannot be given with --upgrade-from",
         "--upgrade-from=pom.xml --lying-disk, --upgrade-from: cannot be given with --lying-disk",

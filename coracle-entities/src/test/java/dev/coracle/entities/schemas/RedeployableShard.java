@@ -100,9 +100,6 @@ final class RedeployableShard implements EntityShardRouter.Shard {
     /** Whether the leader crashes when it next retries a timer or message as a suspect. */
     boolean crashesOnSuspect;
 
-    /** Whether callers send their requests as releases before level 9 do. */
-    boolean hasOldCallers;
-
     RedeployableShard() {
         log = new RecordingEffects<>(Instant.EPOCH);
     }
@@ -224,11 +221,9 @@ final class RedeployableShard implements EntityShardRouter.Shard {
     @Override
     public <T> CompletableFuture<T> call(
             ShardRequest request, DecidingStateMachine.Mode mode, Duration timeout, Function<ShardResponse, T> reader) {
-        ShardRequest sent =
-                hasOldCallers && request instanceof ShardRequest.Versioned newer ? newer.forOlderLeader() : request;
-        LocalCall call = new LocalCall(sent, mode);
+        LocalCall call = new LocalCall(request, mode);
         if (mode == DecidingStateMachine.Mode.QUERY) {
-            call.answer(machine.query(sent));
+            call.answer(machine.query(request));
         } else {
             calls.add(call);
             settle();

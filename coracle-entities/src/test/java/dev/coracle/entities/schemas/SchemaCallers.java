@@ -163,8 +163,7 @@ final class SchemaCallers {
                     DecidingStateMachine.Mode mode,
                     Duration time,
                     Function<ShardResponse, T> reader) {
-                ShardRequest sent = caller.isLegacy ? ((ShardRequest.Versioned) request).forOlderLeader() : request;
-                return shards.all().get(shards.indexOf(entity)).call(sent, mode, time, reader);
+                return shards.all().get(shards.indexOf(entity)).call(request, mode, time, reader);
             }
         };
         return new EntityClient<>(EntitySchema.of(caller.release.type), EntityShardRouter.toOne(shard), timeout)

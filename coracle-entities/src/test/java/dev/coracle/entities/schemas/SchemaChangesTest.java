@@ -244,7 +244,6 @@ class SchemaChangesTest {
     void callersOfEitherVersionGetTheirOwnMeaningAndTheirStoredResults() {
         for (int run = 0; run < 3; run++) {
             start(run == 0 ? 9 : 8);
-            shard.hasOldCallers = run == 2;
             assertThat(one.of("ann").call(new One.Book(20, 3), Once.key("k")).join())
                     .isEqualTo(new One.Receipt(117, 3));
             shard.level = 9;
@@ -256,7 +255,6 @@ class SchemaChangesTest {
             assertThat(one.of("ann").call(new One.Book(10, 1), Once.key("l")).join())
                     .isEqualTo(new One.Receipt(126, 1));
             assertThat(one.list("", 9).join().values()).containsExactly(new One.Account(126, null));
-            shard.hasOldCallers = false;
             assertThat(two.of("ann").call(new Two.Post(3, 20), Once.key("k")).join())
                     .isEqualTo(new Two.Receipt(3, 117));
             assertThat(failureOf(two.of("ann").call(new Two.Post(3, 21), Once.key("k"))))

@@ -1,6 +1,5 @@
 /**
- * A sharded bank. Transfers are messages between shards, timers release money that is on hold, and each balance change
- * is published as an event.
+ * The demo of a sharded bank, which runs the entities of {@link dev.coracle.examples.ledger}.
  */
 @NullMarked
 package dev.coracle.examples.bank;

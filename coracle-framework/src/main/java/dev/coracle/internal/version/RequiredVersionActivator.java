@@ -41,22 +41,22 @@ public final class RequiredVersionActivator {
     }
 
     /**
-     * If this member is the leader, tries to raise the cluster's required version.
-     * Repeats once per election timeout until the version has been raised.
+     * Raises the required version as soon as this member leads, and retries once per election timeout.
      */
     public void poll() {
         if (replica.required().covers(version)) {
             return;
         }
         RaftNode running = node.get();
-        if (running != null && running.view().leader() == node.id()) {
+        boolean leads = running != null && node.hasReplayed() && running.view().leader() == node.id();
+        if (leads) {
             gate.pass(
                     version,
                     timing.requestDeadlineNanos(),
                     ReplyCallbackFactory.of(none -> {}, this::explain),
                     () -> {});
         }
-        worker.schedule(this::poll, timing.electionNanos());
+        worker.schedule(this::poll, leads ? timing.electionNanos() : timing.tickNanos());
     }
 
     private void explain(Failure failure) {

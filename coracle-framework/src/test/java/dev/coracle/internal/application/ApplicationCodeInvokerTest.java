@@ -237,7 +237,6 @@ class ApplicationCodeInvokerTest {
                     null,
                     null,
                     CoracleLogFormat.INSTANCE,
-                    false,
                     new EffectEntryApplier<>(new MemberConfiguration<>(new Echo(), Codec.utf8(), results))));
         }
         long fitting = ClientSessionTable.MAX_BYTES / (large.length + 2 * ClientSessionTable.OVERHEAD_BYTES);

@@ -16,8 +16,6 @@ class ProtocolErrorPhraseTest {
                         "X is no member",
                         "no voter is added meanwhile",
                         "without it these groups would lose their majority",
-                        "has its state machine on the heap",
-                        "(a DiskStateMachine)",
                         "the cluster at this address runs X",
                         "the query ");
     }
@@ -32,9 +30,5 @@ class ProtocolErrorPhraseTest {
                 .isTrue();
         assertThat(ProtocolErrorPhrase.NO_MEMBER.ends("a:1: node 13 is no member", MemberIds.wireNameOf(3)))
                 .isFalse();
-        assertThat(ProtocolErrorPhrase.clusterIdIn("a:1: cluster: it is 18446744073709551614 here, not 5"))
-                .hasValue(-2);
-        assertThat(ProtocolErrorPhrase.clusterNameIn("name: \"\" is not that of this cluster, \"shop\""))
-                .isEqualTo("shop");
     }
 }

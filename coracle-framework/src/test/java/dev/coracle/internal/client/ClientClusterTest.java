@@ -18,7 +18,6 @@ import dev.coracle.RaftClient;
 import dev.coracle.RaftException;
 import dev.coracle.StoppedMember;
 import dev.coracle.World;
-import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Failure;
@@ -31,11 +30,9 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
@@ -45,8 +42,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which cluster a client talks to when addresses change hands, and how it treats members of older versions. */
 @Timeout(90)
@@ -111,26 +106,6 @@ class ClientClusterTest {
         });
     }
 
-    private static World world(boolean olderMembers) {
-        return answering(
-                (kind, answer) -> CompletableFuture.completedFuture(olderMembers ? older(kind, answer) : answer));
-    }
-
-    /** Older members end their list before the cluster's id and name. */
-    private static byte[] older(int kind, byte[] answer) {
-        int tail = new ByteWriter()
-                .int64(0)
-                .text("default")
-                .bool(false)
-                .text("application")
-                .int64(0)
-                .int64(0)
-                .bool(false)
-                .toByteArray()
-                .length;
-        return kind == CallKind.MEMBERS.number() ? Arrays.copyOf(answer, answer.length - tail) : answer;
-    }
-
     private RaftClient.Builder<String, Long> client() {
         return RaftClient.builder(Codec.utf8(), Codec.int64())
                 .addresses(address)
@@ -148,12 +123,11 @@ class ClientClusterTest {
         return cluster.start("next", builder -> builder.raftAddress(address).clusterName(clusterName));
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void noCallReachesAnotherClusterOfTheSameName(boolean olderMembers) throws Exception {
-        try (RaftClient<String, Long> client = client().open(world(olderMembers));
+    @Test
+    void noCallReachesAnotherClusterOfTheSameName() throws Exception {
+        try (RaftClient<String, Long> client = client().open();
                 ClusterClient operator =
-                        ClusterClient.builder().addresses(address).open(world(olderMembers))) {
+                        ClusterClient.builder().addresses(address).open()) {
             client.propose("ours").join();
             Member member = operator.members().join().get(0);
             operator.backup(OutputStream.nullOutputStream());
@@ -172,36 +146,14 @@ class ClientClusterTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aNamedClientAcceptsOnlyThatName(boolean olderMembers) {
-        try (RaftClient<String, Long> right = client().clusterName("default").open(world(olderMembers));
-                RaftClient<String, Long> wrong = client().clusterName("orders").open(world(olderMembers))) {
+    @Test
+    void aNamedClientAcceptsOnlyThatName() {
+        try (RaftClient<String, Long> right = client().clusterName("default").open();
+                RaftClient<String, Long> wrong = client().clusterName("orders").open()) {
             assertThat(right.propose("one").join()).isOne();
             RaftException refusal = RaftException.of(catchThrowable(wrong.propose("two")::join));
             assertThat(refusal.kind()).isEqualTo(RaftException.Kind.REFUSED);
             assertThat(refusal).hasMessageContainingAll("clusterName", "orders", "default");
-        }
-    }
-
-    @Test
-    void anOlderMembersFirstSnapshotIsNotTrusted() throws Exception {
-        Set<Integer> seen = ConcurrentHashMap.newKeySet();
-        World world = answering((kind, answer) -> {
-            if (kind == CallKind.SNAPSHOT.number() && seen.add(kind)) {
-                return CompletableFuture.completedFuture(
-                        new ByteWriter().int64(1).toByteArray());
-            }
-            return kind == CallKind.BACKUP.number() && seen.add(kind)
-                    ? first.propose("not in the first snapshot").thenApply(line -> answer)
-                    : CompletableFuture.completedFuture(older(kind, answer));
-        });
-        long index = first.proposeWithIndex("one").join().index();
-        try (ClusterClient operator = ClusterClient.builder().addresses(address).open(world)) {
-            assertThat(operator.snapshot(first.members().get(0)).join()).isGreaterThanOrEqualTo(index);
-            ByteArrayOutputStream backup = new ByteArrayOutputStream();
-            operator.backup(backup);
-            assertThat(backup.toString(StandardCharsets.ISO_8859_1)).contains("not in the first snapshot");
         }
     }
 

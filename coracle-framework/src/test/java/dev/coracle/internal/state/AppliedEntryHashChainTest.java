@@ -177,7 +177,6 @@ class AppliedEntryHashChainTest {
                     null,
                     null,
                     CoracleLogFormat.INSTANCE,
-                    false,
                     new EffectEntryApplier<>(new MemberConfiguration<>(new Journal(), Codec.utf8(), Codec.int64())));
             replica.configurationChanged(1, ConfChangeV2.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, 1)), before);
             ends.add(replica.hash().end());

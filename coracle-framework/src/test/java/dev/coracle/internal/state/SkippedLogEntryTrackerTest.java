@@ -33,7 +33,6 @@ class SkippedLogEntryTrackerTest {
                 null,
                 null,
                 CoracleLogFormat.INSTANCE,
-                false,
                 new EffectEntryApplier<>(new MemberConfiguration<>(new Journal(), Codec.utf8(), Codec.int64())));
         for (long index : indexes) {
             replica.skips().add("skipEntry", new LogEntryToSkip(7, index), 7);

@@ -6,23 +6,17 @@ import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.World;
 import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.directory.ClusterIdentityFile;
-import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberTiming;
-import dev.coracle.node.FileDisk;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -75,17 +69,6 @@ class VersionFormatsTest {
     }
 
     @Test
-    void aFounderStatesItsLevelBehindWhatLevel8Reads() throws Exception {
-        String reply = "0000000300000000" + "00000000" + "0000000900" + "00000003";
-        var answer = new MemberVersionRpc.Answer(
-                CompatibilityVersion.NORMALIZED_EFFECTS, "", new ClusterIdentityFile.Founding(3, 9));
-        assertThat(HEX.formatHex(answer.encode())).isEqualTo(reply + "00000009");
-        assertThat(MemberVersionRpc.Answer.decode(answer.encode())).isEqualTo(answer);
-        assertThat(MemberVersionRpc.Answer.decode(HEX.parseHex(reply)).founding())
-                .isEqualTo(new ClusterIdentityFile.Founding(3, 8));
-    }
-
-    @Test
     void aRequirementOfLevel5MayHaveLostItsFlagInAnOlderRelay() throws Exception {
         for (String request : List.of("000000050000000700", "0000000500000007")) {
             assertThat(RaiseMinimumVersionTask.read(new ByteReader(HEX.parseHex(request)), null)
@@ -119,16 +102,5 @@ class VersionFormatsTest {
         assertThat(HEX.formatHex(list.encode()))
                 .isEqualTo("0000000000000000" + "00000000" + "0000000000000077" + "0000000178" + "01"
                         + "0000000573746f7265" + "0000000000000005" + "00000002c1d04330" + "01");
-    }
-
-    @Test
-    void theFileThatNamesMembersOfTheFirstLevel(@TempDir Path path) throws Exception {
-        Files.createFile(path.resolve("level-1.2,1f"));
-        try (DataDirectory directory = DataDirectory.open(new FileDisk(), path)) {
-            assertThat(directory.firstLevelMembers()).containsExactly(2L, 31L);
-            directory.setFirstLevelMembers(List.of(3L, 31L));
-        }
-        assertThat(path.resolve("level-1.3,1f")).isEmptyFile();
-        assertThat(path.resolve("level-1.2,1f")).doesNotExist();
     }
 }

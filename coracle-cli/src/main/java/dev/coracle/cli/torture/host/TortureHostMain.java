@@ -11,7 +11,6 @@ import dev.coracle.RaftHostBuilder;
 import dev.coracle.RaftStatus;
 import dev.coracle.StartException;
 import dev.coracle.entities.Entities;
-import dev.coracle.examples.bank.BankHost;
 import dev.coracle.examples.demo.MemstoreHttpClient.Answer;
 import dev.coracle.examples.ledger.LedgerHost;
 import dev.coracle.node.StorageException;
@@ -88,9 +87,8 @@ public final class TortureHostMain {
         }
     }
 
-    @SuppressWarnings("deprecation") // The deprecated bank example is needed to test timers and idempotency keys.
     private static RaftHostBuilder withMachines(GroupType<?, ?, ?> map, Path statement) {
-        return BankHost.declare(RaftHost.builder(), statement)
+        return AccountStateMachine.declare(RaftHost.builder(), statement)
                 .shards(ShardedMapClient.NAME, map, ShardedMapClient.SHARDS);
     }
 

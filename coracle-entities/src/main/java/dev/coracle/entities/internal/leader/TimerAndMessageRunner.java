@@ -111,7 +111,7 @@ record TimerAndMessageRunner(
             jobs.remove(job);
             batch.blockedMessages.append(letter);
         } else if (paused.includes(job)) {
-            jobs.parkAsPaused(job, turn.requiredLevel());
+            jobs.parkAsPaused(job);
         } else if (job.isSuspect()) {
             return false;
         } else if (suspects.needsMark(job)) {
