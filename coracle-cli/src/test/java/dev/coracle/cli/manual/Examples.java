@@ -64,27 +64,41 @@ final class Examples {
         this.files = files;
     }
 
+    /** An error or a deprecated call. */
+    record Problem(String page, long line, String message) {
+        @Override
+        public String toString() {
+            return page + ":" + line + ": " + message;
+        }
+    }
+
     /** Writes the classes to {@code folder}, or fails with page and line of each error and each deprecated call. */
     static void compile(List<Page> pages, Path folder) throws IOException {
+        assertThat(problems(pages, folder).stream().map(Problem::toString).collect(joining("\n", "\n", "")))
+                .as("errors in the examples")
+                .isBlank();
+    }
+
+    /** Compiles into {@code folder}, and returns the errors and deprecated calls. */
+    static List<Problem> problems(List<Page> pages, Path folder) throws IOException {
         try (StandardJavaFileManager files = COMPILER.getStandardFileManager(null, null, null)) {
             List<Source> sources = new ArrayList<>();
             for (Page page : pages) {
                 sources.addAll(new Examples(files).sources(page));
             }
             if (sources.isEmpty()) {
-                return;
+                return List.of();
             }
             var found = new DiagnosticCollector<JavaFileObject>();
-            List<String> options = List.of("-proc:none", "-Xlint:deprecation", "-d", folder.toString());
+            List<String> options = List.of(
+                    "-proc:none", "-Xlint:deprecation", "-XDshould-stop.ifError=FLOW", "-d", folder.toString());
             COMPILER.getTask(null, files, found, options, null, sources).call();
-            assertThat(found.getDiagnostics().stream()
-                            .filter(problem -> problem.getKind() == Diagnostic.Kind.ERROR
-                                    || problem.getCode().contains("has.been.deprecated"))
-                            .map(Examples::describe)
-                            .distinct()
-                            .collect(joining("\n", "\n", "")))
-                    .as("errors in the examples")
-                    .isBlank();
+            return found.getDiagnostics().stream()
+                    .filter(problem -> problem.getKind() == Diagnostic.Kind.ERROR
+                            || problem.getCode().contains("has.been.deprecated"))
+                    .map(Examples::describe)
+                    .distinct()
+                    .toList();
         }
     }
 
@@ -92,9 +106,9 @@ final class Examples {
         return page.name().replaceAll("\\W", "_");
     }
 
-    private static String describe(Diagnostic<? extends JavaFileObject> problem) {
+    private static Problem describe(Diagnostic<? extends JavaFileObject> problem) {
         String page = problem.getSource() == null ? "" : problem.getSource().getName();
-        return page + ":" + problem.getLineNumber() + ": " + problem.getMessage(Locale.ROOT);
+        return new Problem(page, problem.getLineNumber(), problem.getMessage(Locale.ROOT));
     }
 
     private List<Source> sources(Page page) throws IOException {
@@ -103,7 +117,7 @@ final class Examples {
             sources.add(new Source(page, block, formOf(block)));
         }
         for (String link : Page.matches(USES, page.text())) {
-            for (Block block : Page.read(page.resolve(link)).blocks("java")) {
+            for (Block block : Page.read(page.root(), page.resolve(link)).blocks("java")) {
                 if (formOf(block) == Form.FILE) {
                     sources.add(new Source(page, block, Form.FILE));
                 }

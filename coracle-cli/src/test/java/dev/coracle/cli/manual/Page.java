@@ -18,9 +18,10 @@ import java.util.regex.Pattern;
 /**
  * A Markdown file of the project.
  *
- * @param name its path below the root of the project
+ * @param root the root of the project, or of a release's manual
+ * @param name its path below the root
  */
-record Page(String name, String text) {
+record Page(Path root, String name, String text) {
     static final Path ROOT =
             Path.of(System.getProperty("coracle.root")).toAbsolutePath().normalize();
 
@@ -36,9 +37,17 @@ record Page(String name, String text) {
      */
     record Block(Page page, int line, String given, String code) {}
 
+    Page(String name, String text) {
+        this(ROOT, name, text);
+    }
+
     static Page read(String name) {
+        return read(ROOT, name);
+    }
+
+    static Page read(Path root, String name) {
         try {
-            return new Page(name, Files.readString(ROOT.resolve(name)));
+            return new Page(root, name, Files.readString(root.resolve(name)));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
