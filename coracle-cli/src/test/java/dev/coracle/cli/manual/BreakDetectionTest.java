@@ -52,6 +52,7 @@ class BreakDetectionTest {
 
         assertThat(listed.names()).containsExactly("Builder.old", "--old");
         assertThat(listed.explains("cannot find symbol", "builder.old(1);")).isTrue();
-        assertThat(listed.explains("cannot find symbol", "builder.older().current();")).isFalse();
+        assertThat(listed.explains("cannot find symbol", "builder.older().current();"))
+                .isFalse();
     }
 }

@@ -70,7 +70,8 @@ final class DocumentedApi {
         }
         Set<String> before = members(released).map(DocumentedApi::signature).collect(Collectors.toSet());
         Set<String> now = members(current).map(DocumentedApi::signature).collect(Collectors.toSet());
-        Set<String> required = abstractMethods(released).map(DocumentedApi::signature).collect(Collectors.toSet());
+        Set<String> required =
+                abstractMethods(released).map(DocumentedApi::signature).collect(Collectors.toSet());
         Stream<Break> removed = members(released)
                 .filter(member -> !now.contains(signature(member)))
                 .map(member -> new Break(name + "." + nameOf(member), "removed: " + signature(member)));
@@ -84,12 +85,15 @@ final class DocumentedApi {
 
     /** A record may gain components, so only the manual's examples promise its constructors. */
     private static Stream<Member> members(Class<?> type) {
-        Stream<Member> inherited = Stream.of(type.getMethods(), type.getFields()).flatMap(Stream::of);
-        Stream<Member> own = Stream.of(type.getDeclaredMethods(), type.getDeclaredConstructors()).flatMap(Stream::of);
+        Stream<Member> inherited =
+                Stream.of(type.getMethods(), type.getFields()).flatMap(Stream::of);
+        Stream<Member> own = Stream.of(type.getDeclaredMethods(), type.getDeclaredConstructors())
+                .flatMap(Stream::of);
         return Stream.concat(inherited, own)
                 .filter(member -> (member.getModifiers() & (Modifier.PUBLIC | Modifier.PROTECTED)) != 0)
                 .filter(member -> !member.isSynthetic() && !(type.isRecord() && member instanceof Constructor))
-                .filter(member -> Page.matches(OWN_TYPE, typesOf(member)).stream().noneMatch(HIDDEN.asMatchPredicate()))
+                .filter(member ->
+                        Page.matches(OWN_TYPE, typesOf(member)).stream().noneMatch(HIDDEN.asMatchPredicate()))
                 .distinct();
     }
 
@@ -107,7 +111,9 @@ final class DocumentedApi {
         }
         String declaration = ((Executable) member).toGenericString();
         return declaration.substring(declaration.indexOf('('))
-                + (member instanceof Method method ? ": " + method.getGenericReturnType().getTypeName() : "");
+                + (member instanceof Method method
+                        ? ": " + method.getGenericReturnType().getTypeName()
+                        : "");
     }
 
     private static String nameOf(Member member) {

@@ -90,8 +90,8 @@ final class Examples {
                 return List.of();
             }
             var found = new DiagnosticCollector<JavaFileObject>();
-            List<String> options = List.of(
-                    "-proc:none", "-Xlint:deprecation", "-XDshould-stop.ifError=FLOW", "-d", folder.toString());
+            List<String> options =
+                    List.of("-proc:none", "-Xlint:deprecation", "-XDshould-stop.ifError=FLOW", "-d", folder.toString());
             COMPILER.getTask(null, files, found, options, null, sources).call();
             return found.getDiagnostics().stream()
                     .filter(problem -> problem.getKind() == Diagnostic.Kind.ERROR

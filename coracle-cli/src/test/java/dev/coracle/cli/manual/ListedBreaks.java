@@ -24,7 +24,9 @@ record ListedBreaks(List<String> names) {
             // An added constant breaks exhaustive switches, for which the compiler names neither enum nor constant.
             return error.contains("does not cover all possible input values")
                     ? last.matches("[A-Z_]+")
-                    : Pattern.compile("\\b" + last + "\\b").matcher(error + " " + sourceLine).find();
+                    : Pattern.compile("\\b" + last + "\\b")
+                            .matcher(error + " " + sourceLine)
+                            .find();
         });
     }
 }

@@ -52,7 +52,8 @@ class ReleasedManualTest {
                 zip.stream()
                         .map(ZipEntry::getName)
                         .filter(name -> name.matches("dev/coracle/.*\\.class"))
-                        .forEach(name -> classNames.add(name.replace(".class", "").replace('/', '.')));
+                        .forEach(name ->
+                                classNames.add(name.replace(".class", "").replace('/', '.')));
             }
         }
         for (String library : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
@@ -65,7 +66,9 @@ class ReleasedManualTest {
         try (var loader = new URLClassLoader(classPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
             Set<Class<?>> types = DocumentedApi.types(loader, classNames, words);
             assertThat(types).extracting(Class::getSimpleName).contains("Raft", "RawNode", "Ready", "StoreMap");
-            assertThat(types.stream().flatMap(type -> DocumentedApi.breaks(type, getClass().getClassLoader()).stream()))
+            assertThat(types.stream()
+                            .flatMap(type ->
+                                    DocumentedApi.breaks(type, getClass().getClassLoader()).stream()))
                     .as(UNLISTED)
                     .filteredOn(change -> !listed.lists(change.name()))
                     .isEmpty();
@@ -75,9 +78,15 @@ class ReleasedManualTest {
     /** {@link ReferenceTest} and the tests of the metrics compare the current tables with the code. */
     @ParameterizedTest
     @CsvSource({
-        "settings, Spring", "settings, option", "settings, path",
-        "command-line, command", "command-line, option", "command-line, key", "command-line, variable",
-        "metrics, metric", "metrics, key"
+        "settings, Spring",
+        "settings, option",
+        "settings, path",
+        "command-line, command",
+        "command-line, option",
+        "command-line, key",
+        "command-line, variable",
+        "metrics, metric",
+        "metrics, key"
     })
     void itsReferenceNamesStillExist(String page, String column) {
         List<String> current = names(Page.ROOT, page, column);
@@ -102,7 +111,12 @@ class ReleasedManualTest {
     }
 
     private String sourceLine(Examples.Problem problem) {
-        return Page.read(release, problem.page()).text().lines().skip(problem.line() - 1).findFirst().orElse("");
+        return Page.read(release, problem.page())
+                .text()
+                .lines()
+                .skip(problem.line() - 1)
+                .findFirst()
+                .orElse("");
     }
 
     private List<Page> manual() throws IOException {
