@@ -4,6 +4,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Pattern;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.PropertyMatches;
@@ -29,7 +30,16 @@ final class RaftPropertyValidator {
      * @param synonyms a regular expression for the names that other programs use for this setting
      */
     private record Critical(String setting, boolean isSet, String synonyms) {
-        boolean resembles(String name) {
+        boolean isMistakenFor(String name) {
+            return !isSet && resembles(name);
+        }
+
+        String advice(ConfigurableRaftGroup group) {
+            return "; correct or remove it, see " + group.nameOf(setting)
+                    + (setting.equals("ssl") ? " or " + group.nameOf("tlsFile") : "");
+        }
+
+        private boolean resembles(String name) {
             int typos = Math.min(2, (name.length() + 1) / 5);
             String[] similar =
                     PropertyMatches.forField(name, RaftProperties.class, typos).getPossibleMatches();
@@ -61,6 +71,7 @@ final class RaftPropertyValidator {
             ConfigurableRaftGroup group, RaftProperties properties, Environment environment, boolean isCustomized) {
         checkNames(group, environment, isCustomized ? List.of() : critical(properties));
         checkDirectory(group, properties);
+        checkUnits(group, environment);
     }
 
     /** Logs a warning for each unknown property, without failing. Used for an application that has no member. */
@@ -69,6 +80,7 @@ final class RaftPropertyValidator {
     }
 
     private static void checkNames(ConfigurableRaftGroup group, Environment environment, List<Critical> settings) {
+        UnknownVariableFinder.find(environment).forEach(variable -> checkUnknown(group, variable, settings));
         try {
             Binder.get(environment)
                     .bind(
@@ -100,6 +112,17 @@ final class RaftPropertyValidator {
         }
     }
 
+    /** Refuses a number without a unit for a long duration, because Spring would read it as milliseconds. */
+    private static void checkUnits(ConfigurableRaftGroup group, Environment environment) {
+        for (String setting : List.of("backupEvery", "removeLostAfter", "keepKeys", "snapshotInterval")) {
+            String name = group.nameOf(setting);
+            String value = Binder.get(environment).bind(name, String.class).orElse("");
+            if (value.matches("\\+?0*[1-9][0-9]*")) {
+                throw new IllegalArgumentException(name + ": " + value + " must have a unit, as in 90s, 30m or 24h");
+            }
+        }
+    }
+
     private static boolean isBoundElsewhere(ConfigurableRaftGroup group, ConfigurationPropertyName name) {
         return switch (group) {
             case APPLICATION ->
@@ -122,7 +145,7 @@ final class RaftPropertyValidator {
                 new Critical("join", hasPeers, "join.*|peeraddr"),
                 new Critical("members", hasPeers, "companions"),
                 new Critical("bootstrap", hasPeers, ""),
-                new Critical("founders", hasPeers, ""),
+                new Critical("founders", hasPeers, "founder.*"),
                 new Critical("replaces", given.replaces() != null, ""),
                 new Critical("learner", given.learner(), ""),
                 new Critical("clusterName", given.clusterName() != null, ""),
@@ -150,18 +173,35 @@ final class RaftPropertyValidator {
         String text = property.getName() + " (" + property.getOrigin() + "): "
                 + (isEmptySetting ? "is empty" : "is not a setting of Coracle");
         for (Critical critical : settings) {
-            if (!critical.isSet() && critical.resembles(name)) {
+            if (critical.isMistakenFor(name)) {
                 throw new IllegalArgumentException(
-                        isEmptySetting
-                                ? text + "; give it a value, or remove it"
-                                : text + "; correct or remove it, see " + group.nameOf(critical.setting())
-                                        + (critical.setting().equals("ssl") ? " or " + group.nameOf("tlsFile") : ""));
+                        text + (isEmptySetting ? "; give it a value, or remove it" : critical.advice(group)));
             }
         }
         // Warn only once per property. Properties under "coracle.store" are validated twice, as part of "coracle" and
         // on their own. The first pass reports unknown names directly under "coracle.store", so the second reports only
         // those nested inside a known setting.
         if (group == ConfigurableRaftGroup.APPLICATION || StoreConfiguredCondition.isSetting(property.getName())) {
+            LogFactory.getLog(RaftPropertyValidator.class).warn(text);
+        }
+    }
+
+    /** Throws if an unknown variable looks like a misspelling of a critical setting that is unset, and warns otherwise. */
+    private static void checkUnknown(
+            ConfigurableRaftGroup group, UnknownVariableFinder.Variable variable, List<Critical> settings) {
+        String text = variable + ": is not a setting of Coracle";
+        // Keep only the letters, which drops the separators and the index of a list or a map.
+        String letters = variable.name().toLowerCase(Locale.ROOT).replaceAll("[^a-z]", "");
+        String prefix = group.prefix().replace(".", "");
+        if (letters.startsWith(prefix) && !letters.equals(prefix) && !variable.isEmpty()) {
+            for (Critical critical : settings) {
+                if (critical.isMistakenFor(letters.substring(prefix.length()))) {
+                    throw new IllegalArgumentException(text + critical.advice(group));
+                }
+            }
+        }
+        // The application's pass also warns of the store's variables.
+        if (group == ConfigurableRaftGroup.APPLICATION) {
             LogFactory.getLog(RaftPropertyValidator.class).warn(text);
         }
     }

@@ -177,10 +177,12 @@ class ProductionGuideLongTest {
                         "--coracle.founders=" + String.join(",", founders),
                         "--coracle.raft-address=" + addresses.get(host),
                         "--coracle.data-directory=data" + host);
+        ProcessBuilder process = new ProcessBuilder(command);
+        // A host would warn of the build's variables, such as CORACLE_CI_BASE.
+        process.environment().keySet().removeIf(name -> name.startsWith("CORACLE_"));
         hosts.put(
                 host,
-                new ProcessBuilder(command)
-                        .directory(folder.toFile())
+                process.directory(folder.toFile())
                         .redirectErrorStream(true)
                         .redirectOutput(folder.resolve(host + ".log").toFile())
                         .start());

@@ -48,6 +48,20 @@ class RaftPropertyValidatorTest {
         assertThatThrownBy(() -> check("coracle." + property)).hasMessageContaining("coracle");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"backup.every", "remove-lost-after", "keep-keys", "snapshot-interval"})
+    void aLongDurationNeedsAUnit(String property) {
+        assertThatThrownBy(() -> check("coracle." + property + "=86400"))
+                .hasMessage("coracle." + property + ": 86400 must have a unit, as in 90s, 30m or 24h");
+        check("coracle." + property + "=24h");
+        check("coracle." + property + "=PT24H");
+    }
+
+    @Test
+    void zeroAndShortDurationsNeedNoUnit() {
+        check("coracle.backup.every=0", "coracle.request-timeout=5000");
+    }
+
     @Test
     void anEmptyTlsFileIsNotCalledUnknown() {
         assertThatThrownBy(() -> check("coracle.tls-file="))

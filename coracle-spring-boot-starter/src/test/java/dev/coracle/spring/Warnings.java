@@ -22,7 +22,10 @@ final class Warnings extends AppenderBase<ILoggingEvent> implements AutoCloseabl
 
     @Override
     protected void append(ILoggingEvent event) {
-        lines.add(event.getFormattedMessage());
+        // The build has its own system properties and variables, such as coracle.root and CORACLE_CI_BASE.
+        if (!event.getFormattedMessage().matches("(coracle\\.\\S+ \\(system property\\)|CORACLE_\\S+ \\(environment).*")) {
+            lines.add(event.getFormattedMessage());
+        }
     }
 
     @Override
