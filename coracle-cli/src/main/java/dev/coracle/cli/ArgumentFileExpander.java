@@ -1,5 +1,13 @@
 package dev.coracle.cli;
 
+import picocli.CommandLine.ParameterException;
+import org.jspecify.annotations.Nullable;
+import java.nio.file.Path;
+import java.nio.file.Files;
+import java.nio.charset.StandardCharsets;
+import java.io.InputStream;
+import java.io.IOException;
+import java.io.File;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -14,37 +22,73 @@ import picocli.CommandLine.Model.OptionSpec;
  * file that happens to be named {@code alice}.
  */
 final class ArgumentFileExpander {
+    private static final int MAX_DEPTH = 8;
+
     private final List<String> expanded = new ArrayList<>();
+    private final List<String> notes = new ArrayList<>();
 
     /** The command or subcommand that the next argument belongs to. */
     private CommandSpec command;
 
-    private ArgumentFileExpander(CommandSpec program) {
+    ArgumentFileExpander(CommandSpec program) {
         command = program;
     }
 
-    static List<String> expand(CommandSpec program, String... arguments) {
-        ArgumentFileExpander files = new ArgumentFileExpander(program);
-        for (String argument : arguments) {
-            files.resolve(argument).forEach(files::add);
-        }
-        return files.expanded;
+    /**
+     * Returns the arguments with the files' contents.
+     *
+     * @throws ParameterException if an argument file is unreadable or malformed
+     */
+    List<String> expand(String... arguments) {
+        Stream.of(arguments).forEach(argument -> expand(argument, 0));
+        return expanded;
     }
 
-    private List<String> resolve(String argument) {
-        if (!argument.startsWith("@") || expanded.contains("--")) {
-            return List.of(argument);
+    /** Returns a line for each {@code @FILE} that was taken literally, which may explain why the arguments are invalid. */
+    List<String> notes() {
+        return notes;
+    }
+
+    private void expand(String argument, int depth) {
+        List<String> content = contentOf(argument);
+        if (content == null) {
+            add(argument);
+        } else if (depth == MAX_DEPTH) {
+            throw refusal(argument.substring(1) + ": includes itself, or is nested in too many argument files");
+        } else {
+            content.forEach(word -> expand(word, depth + 1));
         }
+    }
+
+    /** Returns the words that replace an argument, or null if the argument is literal. */
+    private @Nullable List<String> contentOf(String argument) {
         OptionSpec option = expanded.isEmpty() ? null : command.optionsMap().get(expanded.get(expanded.size() - 1));
-        if (option != null && option.arity().min() > 0) {
-            return takesText(option) ? List.of(argument) : read(argument);
+        boolean isValue = option != null && option.arity().min() > 0;
+        if (!argument.startsWith("@") || expanded.contains("--") || (option != null && isValue && takesText(option))) {
+            return null;
         }
-        List<String> content = read(argument);
-        boolean hasOptions =
-                content.stream().anyMatch(word -> command.optionsMap().containsKey(word.split("=", 2)[0]));
-        return hasOptions || command.positionalParameters().stream().noneMatch(ArgumentFileExpander::takesText)
-                ? content
-                : List.of(argument);
+        if (!namesFile(argument)) {
+            notes.add(argument + " was taken literally, because there is no such file.");
+            return null;
+        }
+        boolean mayBeKey =
+                !isValue && command.positionalParameters().stream().anyMatch(ArgumentFileExpander::takesText);
+        List<String> content = read(Path.of(argument.substring(1)), mayBeKey);
+        if (mayBeKey && content.stream().noneMatch(word -> isOption(word) || namesFile(word))) {
+            notes.add(argument + " was taken literally, because the file has none of the command's options.");
+            return null;
+        }
+        return content;
+    }
+
+    private boolean isOption(String word) {
+        return command.optionsMap().containsKey(word.split("=", 2)[0]);
+    }
+
+    /** Checks whether an argument is {@code @} and the name of a file or a pipe. */
+    private static boolean namesFile(String argument) {
+        File file = new File(argument.replaceFirst("^@", ""));
+        return argument.startsWith("@") && file.exists() && !file.isDirectory();
     }
 
     private void add(String argument) {
@@ -61,15 +105,26 @@ final class ArgumentFileExpander {
                 && !value.paramLabel().contains("HOST:PORT");
     }
 
-    /** Reads a file in picocli's syntax. Returns the argument itself if there is no such file. */
-    private static List<String> read(String argument) {
-        try {
-            return new CommandLine(CommandSpec.create())
-                    .setUnmatchedArgumentsAllowed(true)
-                    .parseArgs(argument)
-                    .expandedArgs();
-        } catch (CommandLine.PicocliException unreadable) {
-            return List.of(argument);
+    /** Returns a file's words. If the name may be a key, a malformed file without any sign of an option has none. */
+    private List<String> read(Path file, boolean mayBeKey) {
+        byte[] content;
+        try (InputStream in = Files.newInputStream(file)) {
+            content = in.readNBytes(ArgumentFileParser.MAX_BYTES + 1);
+        } catch (IOException e) {
+            throw refusal(file + ": cannot be read: " + e);
         }
+        try {
+            return ArgumentFileParser.parse(file, content);
+        } catch (IllegalArgumentException e) {
+            // Removing the zero bytes also finds the options in UTF-16.
+            if (mayBeKey && !new String(content, StandardCharsets.ISO_8859_1).replace("\0", "").contains("--")) {
+                return List.of();
+            }
+            throw refusal(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private ParameterException refusal(String text) {
+        return new ParameterException(command.commandLine(), "the argument file " + text);
     }
 }

@@ -90,13 +90,14 @@ public final class Main {
             program.addSubcommand(arguments[0], wanted.get());
         }
         setVersion(program);
+        ArgumentFileExpander files = new ArgumentFileExpander(program.getCommandSpec());
         program.setOut(out)
                 .setErr(err)
                 .setExpandAtFiles(false)
-                .setParameterExceptionHandler(Main::onWrongArguments)
+                .setParameterExceptionHandler((failure, ignored) -> onWrongArguments(failure, files.notes()))
                 .setExecutionExceptionHandler(Main::onFailure);
         try {
-            List<String> expanded = ArgumentFileExpander.expand(program.getCommandSpec(), arguments);
+            List<String> expanded = files.expand(arguments);
             OptionsFromEnvironment.requireReadable(expanded, program.getCommandSpec());
             return program.execute(expanded.toArray(String[]::new));
         } catch (CommandLine.ParameterException unreadable) {
@@ -118,12 +119,13 @@ public final class Main {
     }
 
     /** Prints an argument error without the full usage text, which would scroll the error off the screen. */
-    private static int onWrongArguments(CommandLine.ParameterException failure, String[] ignored) {
+    private static int onWrongArguments(CommandLine.ParameterException failure, List<String> notes) {
         CommandLine.Model.CommandSpec command = failure.getCommandLine().getCommandSpec();
         PrintWriter err = failure.getCommandLine().getErr();
         String text = String.valueOf(failure.getMessage());
         err.println(
                 command.preprocessor() instanceof OptionsFromEnvironment options ? options.withSources(text) : text);
+        notes.forEach(err::println);
         CommandLine cluster = command.subcommands().get("cluster");
         String first = failure instanceof CommandLine.UnmatchedArgumentException unknown
                 ? unknown.getUnmatched().stream().findFirst().orElse("")

@@ -2,6 +2,7 @@ package dev.coracle.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.charset.StandardCharsets;
 import dev.coracle.commands.ClusterCommand;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -24,7 +25,7 @@ class ArgumentFileExpanderTest {
     }
 
     private static List<String> expand(String... arguments) {
-        return ArgumentFileExpander.expand(new CommandLine(new ClusterCommand()).getCommandSpec(), arguments);
+        return new ArgumentFileExpander(new CommandLine(new ClusterCommand()).getCommandSpec()).expand(arguments);
     }
 
     private int run(String... arguments) {
@@ -50,6 +51,45 @@ class ArgumentFileExpanderTest {
                 .containsExactly("groups", "--cluster-name", "a b", name);
         assertThat(expand("drain", file("4"), "--at", file("a:1"))).containsExactly("drain", "4", "--at", "a:1");
         assertThat(run(file("cluster --help"))).isZero();
+    }
+
+    @Test
+    void aFileIsSplitAsInAShellButBackslashesAreLiteral() throws IOException {
+        String content = "\ufeff--cluster-name=\"a b\"'c' shop#2 # don't\r\n\t\"C:\\new\\tls.pem\" '' '#' \"it's\" größe";
+        assertThat(expand("groups", file(content)))
+                .containsExactly("groups", "--cluster-name=a bc", "shop#2", "C:\\new\\tls.pem", "", "#", "it's", "größe");
+    }
+
+    @Test
+    void aFileMayIncludeAnotherButNotItself() throws IOException {
+        assertThat(expand("groups", file("'" + file("--json") + "'"))).containsExactly("groups", "--json");
+        Path loop = folder.resolve("loop");
+        Files.writeString(loop, "'@" + loop + "'");
+        assertThat(run("locks", "@" + loop)).isEqualTo(2);
+        assertThat(err.toString()).contains(loop + ": includes itself");
+    }
+
+    @Test
+    void aMalformedFileIsRefusedUnlessItHasNoOptionsAndMayBeAKey() throws IOException {
+        Path wide = Files.writeString(folder.resolve("wide"), "--at a:1", StandardCharsets.UTF_16);
+        String quote = file("--json\n--cluster-name 'shop");
+        assertThat(run("locks", "@" + wide)).isEqualTo(2);
+        assertThat(run("locks", quote)).isEqualTo(2);
+        assertThat(err.toString())
+                .contains(wide + ": is not text in UTF-8", quote.substring(1) + ": line 2: the quote ' is not closed");
+        String name = file("don't");
+        assertThat(expand("groups", name)).containsExactly("groups", name);
+    }
+
+    @Test
+    void anErrorNamesTheFilesThatWereNotExpanded() throws IOException {
+        String missing = "@" + folder.resolve("missing.args");
+        String misspelled = file("--att a:1");
+        assertThat(run("locks", missing)).isEqualTo(2);
+        assertThat(run("locks", misspelled)).isEqualTo(2);
+        assertThat(err.toString())
+                .contains(missing + " was taken literally, because there is no such file")
+                .contains(misspelled + " was taken literally, because the file has none of the command's options");
     }
 
     @Test
