@@ -1,5 +1,6 @@
 package dev.coracle.rocksdb;
 
+import java.util.Arrays;
 import dev.coracle.node.StorageException;
 import java.io.File;
 import java.io.IOException;
@@ -12,6 +13,12 @@ import org.rocksdb.RocksDB;
 final class RocksDbLibraryLoader {
     private static final String DIRECTORY = "ROCKSDB_SHAREDLIB_DIR";
 
+    /** The version that Coracle's POM declares. */
+    private static final String RECOMMENDED = "11.8.1";
+
+    /** The oldest tested version. Much older ones lack options that Coracle sets. */
+    private static final int[] OLDEST = {9, 7, 3};
+
     private static boolean loaded;
 
     private RocksDbLibraryLoader() {}
@@ -19,12 +26,28 @@ final class RocksDbLibraryLoader {
     /**
      * Loads the library unless it is loaded already.
      *
-     * @throws StorageException if the library cannot be loaded, with a {@link LinkageError} as its cause
+     * @throws StorageException if the library cannot be loaded or is too old, with a {@link LinkageError} as its cause
      */
     static synchronized void load() throws StorageException {
-        if (loaded) {
-            return;
+        if (!loaded) {
+            loadNative();
+            loaded = true;
         }
+        requireSupported(RocksDB.rocksdbVersion());
+    }
+
+    static void requireSupported(RocksDB.Version version) throws StorageException {
+        if (Arrays.compare(new int[] {version.getMajor(), version.getMinor(), version.getPatch()}, OLDEST) < 0) {
+            throw new StorageException(
+                    "the class path has RocksDB %s, but Coracle needs %s.%s.%s or later. The data is intact. Another"
+                                    .formatted(version, OLDEST[0], OLDEST[1], OLDEST[2])
+                            + " library, such as Kafka Streams, may have selected that version: add a dependency on"
+                            + " org.rocksdb:rocksdbjni:" + RECOMMENDED + " to the application",
+                    new LinkageError("RocksDB is too old"));
+        }
+    }
+
+    private static void loadNative() throws StorageException {
         try {
             // Load the native library before calling RocksDB.loadLibrary(). If the loading failed inside that method,
             // every later call to it would block for ten seconds.
@@ -35,7 +58,6 @@ final class RocksDbLibraryLoader {
                 NativeLibraryLoader.getInstance().loadLibrary(directory);
             }
             RocksDB.loadLibrary();
-            loaded = true;
         } catch (IOException | LinkageError | RuntimeException e) {
             throw new StorageException(
                     "the native library of RocksDB cannot be loaded: " + e

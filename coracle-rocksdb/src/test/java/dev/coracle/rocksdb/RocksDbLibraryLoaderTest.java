@@ -1,7 +1,9 @@
 package dev.coracle.rocksdb;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.rocksdb.RocksDB;
 import dev.coracle.node.StorageException;
 import java.io.BufferedReader;
 import java.nio.file.Path;
@@ -20,6 +22,17 @@ class RocksDbLibraryLoaderTest {
                 System.out.println(e.getMessage());
             }
         }
+    }
+
+    @Test
+    void anOldVersionIsRefusedWithTheDependencyToAdd() throws StorageException {
+        RocksDbLibraryLoader.load();
+        RocksDbLibraryLoader.requireSupported(new RocksDB.Version((byte) 9, (byte) 7, (byte) 3));
+        RocksDbLibraryLoader.requireSupported(new RocksDB.Version((byte) 10, (byte) 1, (byte) 0));
+        assertThatThrownBy(() -> RocksDbLibraryLoader.requireSupported(new RocksDB.Version((byte) 7, (byte) 9, (byte) 2)))
+                .hasMessageContainingAll("RocksDB 7.9.2", "9.7.3", "org.rocksdb:rocksdbjni:" + RocksDB.rocksdbVersion())
+                // A host recommends no repair for this cause.
+                .hasCauseInstanceOf(LinkageError.class);
     }
 
     /** RocksDB's own loader would wait for ten seconds in each attempt after the first. */
