@@ -1,5 +1,6 @@
 package dev.coracle.node;
 
+import java.nio.channels.ClosedChannelException;
 import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -234,6 +235,11 @@ public final class FileDisk implements Disk {
         boolean interrupted = Thread.interrupted();
         try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
+        } catch (FileSystemException | ClosedChannelException e) {
+            throw e;
+        } catch (IOException e) {
+            // The message is only the system's error, such as "Invalid argument" if directories cannot be synced.
+            throw new IOException("cannot sync the directory " + directory + ": " + e.getMessage(), e);
         } finally {
             restoreInterrupt(interrupted);
         }

@@ -44,6 +44,15 @@ final class FileDiskTest {
     }
 
     @Test
+    void aFailedSyncOfADirectoryNamesIt() {
+        // Linux cannot sync the directories of this file system.
+        Path directory = Path.of("/proc/self");
+        assumeThat(directory).isDirectory();
+        assertThatThrownBy(() -> disk.syncDirectory(directory))
+                .hasMessageStartingWith("cannot sync the directory /proc/self: ");
+    }
+
+    @Test
     void truncateShortensAFileOrExtendsItWithZeros() throws IOException {
         try (DiskFile file = disk.open(root.resolve("a"), Mode.CREATE_NEW)) {
             file.write(ByteBuffer.wrap(new byte[] {1, 2, 3, 4}), 0);

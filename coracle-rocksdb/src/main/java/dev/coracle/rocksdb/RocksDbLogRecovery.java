@@ -1,5 +1,6 @@
 package dev.coracle.rocksdb;
 
+import java.util.Objects;
 import dev.coracle.codec.Codec;
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.EtcdCodec;
@@ -60,7 +61,7 @@ final class RocksDbLogRecovery {
         TermIndex terms = history.terms();
         if (state.commit() > terms.lastIndex()) {
             throw database.damaged(String.format(
-                    "group %d is committed up to %d, and its log ends at %d", id, state.commit(), terms.lastIndex()));
+                    "group %s is committed up to %s, and its log ends at %s", id, state.commit(), terms.lastIndex()));
         }
         List<SnapshotMetadata> records = new ArrayList<>();
         for (RaftLogDatabase.Pair each :
@@ -90,7 +91,11 @@ final class RocksDbLogRecovery {
                     return source.metadata();
                 } catch (StorageException | IOException e) {
                     lost = String.valueOf(e.getMessage());
-                    LOG.warn("the snapshot at {} is unusable: {}", record.index(), lost);
+                    // Omit the exception's advice to restore the file, which applies only if there is no fallback.
+                    LOG.warn(
+                            "skipping the unreadable snapshot at {}: {}",
+                            record.index(),
+                            Objects.requireNonNullElse(e.getCause(), e).toString());
                 }
             }
         }

@@ -229,7 +229,8 @@ public final class FileSnapshotStore implements SnapshotStore {
         try (Source source = open(group, id)) {
             return source.metadata();
         } catch (DamagedSnapshotException e) {
-            LOG.warn("{}", e.getMessage());
+            // Omit the exception's advice to restore the file, which applies only if there is no fallback.
+            LOG.warn("skipping the damaged snapshot {}: {}", directory.resolve(fileName(id)), String.valueOf(e.getCause()));
             damaged.add(id);
             return null;
         } catch (IOException e) {

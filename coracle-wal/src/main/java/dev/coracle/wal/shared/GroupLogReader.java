@@ -1,5 +1,6 @@
 package dev.coracle.wal.shared;
 
+import java.util.Objects;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
@@ -101,7 +102,12 @@ final class GroupLogReader {
                             .close();
                     return snapshot;
                 } catch (StorageException | IOException e) {
-                    LOG.warn("group {} cannot use its snapshot {}: {}", image.key(), snapshot.id(), e.getMessage());
+                    // Omit the exception's advice to restore the file, which applies only if there is no fallback.
+                    LOG.warn(
+                            "group {} skips its unreadable snapshot {}: {}",
+                            image.key(),
+                            snapshot.id(),
+                            Objects.requireNonNullElse(e.getCause(), e).toString());
                     problem = problem == null ? e : problem;
                 }
             }
