@@ -14,6 +14,9 @@ jobs:
   build:
     runs-on: ubuntu-24.04
     timeout-minutes: 15
+    permissions:
+      contents: read
+      pages: read
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-java@v5
@@ -21,7 +24,11 @@ jobs:
           distribution: temurin
           java-version: 17
           cache: maven
-      - run: .ci/site
+      - id: pages
+        uses: actions/configure-pages@v5
+      - run: .ci/site --url "$SITE_URL"
+        env:
+          SITE_URL: ${{ steps.pages.outputs.base_url }}
       - uses: actions/upload-pages-artifact@v5
         with:
           path: target/site/html
