@@ -52,7 +52,7 @@ final class BackupFileWriter {
             writeStream(path.toString(), Files.newOutputStream(path, StandardOpenOption.WRITE));
         } else {
             writeFile(path, repeatable ? FILE_ATTEMPTS : 1);
-            command.commandLine().getOut().printf("%s: %d bytes%n", path, Files.size(path));
+            command.commandLine().getOut().printf("%s: %s bytes%n", path, Files.size(path));
         }
     }
 

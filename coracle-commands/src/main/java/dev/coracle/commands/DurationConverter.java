@@ -17,6 +17,24 @@ public final class DurationConverter implements ITypeConverter<Duration> {
     private static final String NUMBER = "\\+?[0-9]{1,19}(?:\\.[0-9]{1,9})?";
     private static final Pattern PART = Pattern.compile("\\G(" + NUMBER + ") ?(ms|s|min|m|h|d) ?");
 
+    /**
+     * A converter for durations that may be hours long. It refuses a number without a unit, other than 0, because a user
+     * who writes {@code 24} does not mean seconds.
+     */
+    public static final class WithUnit implements ITypeConverter<Duration> {
+        /** Creates the converter. Picocli calls this constructor. */
+        public WithUnit() {}
+
+        @Override
+        public Duration convert(String text) {
+            Duration duration = new DurationConverter().convert(text);
+            if (text.matches(NUMBER) && !duration.isZero()) {
+                throw new TypeConversionException('"' + text + "\" must have a unit, as in 90s, 30m or 24h");
+            }
+            return duration;
+        }
+    }
+
     /** Creates the converter. Picocli calls this constructor. */
     public DurationConverter() {}
 
