@@ -1,20 +1,20 @@
 package dev.coracle.cli;
 
-import picocli.CommandLine.ParameterException;
-import org.jspecify.annotations.Nullable;
-import java.nio.file.Path;
-import java.nio.file.Files;
-import java.nio.charset.StandardCharsets;
-import java.io.InputStream;
-import java.io.IOException;
 import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParameterException;
 
 /**
  * Expands each {@code @FILE} argument to the arguments in that file, except where the argument may be a key or a name.
@@ -117,7 +117,10 @@ final class ArgumentFileExpander {
             return ArgumentFileParser.parse(file, content);
         } catch (IllegalArgumentException e) {
             // Removing the zero bytes also finds the options in UTF-16.
-            if (mayBeKey && !new String(content, StandardCharsets.ISO_8859_1).replace("\0", "").contains("--")) {
+            if (mayBeKey
+                    && !new String(content, StandardCharsets.ISO_8859_1)
+                            .replace("\0", "")
+                            .contains("--")) {
                 return List.of();
             }
             throw refusal(String.valueOf(e.getMessage()));

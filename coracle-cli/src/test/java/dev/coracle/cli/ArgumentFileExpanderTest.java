@@ -2,11 +2,11 @@ package dev.coracle.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.charset.StandardCharsets;
 import dev.coracle.commands.ClusterCommand;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -55,9 +55,11 @@ class ArgumentFileExpanderTest {
 
     @Test
     void aFileIsSplitAsInAShellButBackslashesAreLiteral() throws IOException {
-        String content = "\ufeff--cluster-name=\"a b\"'c' shop#2 # don't\r\n\t\"C:\\new\\tls.pem\" '' '#' \"it's\" größe";
+        String content =
+                "\ufeff--cluster-name=\"a b\"'c' shop#2 # don't\r\n\t\"C:\\new\\tls.pem\" '' '#' \"it's\" größe";
         assertThat(expand("groups", file(content)))
-                .containsExactly("groups", "--cluster-name=a bc", "shop#2", "C:\\new\\tls.pem", "", "#", "it's", "größe");
+                .containsExactly(
+                        "groups", "--cluster-name=a bc", "shop#2", "C:\\new\\tls.pem", "", "#", "it's", "größe");
     }
 
     @Test

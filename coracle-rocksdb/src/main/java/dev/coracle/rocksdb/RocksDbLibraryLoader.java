@@ -1,10 +1,10 @@
 package dev.coracle.rocksdb;
 
-import java.util.Arrays;
 import dev.coracle.node.StorageException;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.Arrays;
 import java.util.Objects;
 import org.rocksdb.NativeLibraryLoader;
 import org.rocksdb.RocksDB;

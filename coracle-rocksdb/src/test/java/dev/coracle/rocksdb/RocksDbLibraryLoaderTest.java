@@ -1,9 +1,8 @@
 package dev.coracle.rocksdb;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import org.rocksdb.RocksDB;
 import dev.coracle.node.StorageException;
 import java.io.BufferedReader;
 import java.nio.file.Path;
@@ -11,6 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.RocksDB;
 
 class RocksDbLibraryLoaderTest {
     /** Tries to load the library as often as a host with many shards does, and prints each failure. */
@@ -29,7 +29,8 @@ class RocksDbLibraryLoaderTest {
         RocksDbLibraryLoader.load();
         RocksDbLibraryLoader.requireSupported(new RocksDB.Version((byte) 9, (byte) 7, (byte) 3));
         RocksDbLibraryLoader.requireSupported(new RocksDB.Version((byte) 10, (byte) 1, (byte) 0));
-        assertThatThrownBy(() -> RocksDbLibraryLoader.requireSupported(new RocksDB.Version((byte) 7, (byte) 9, (byte) 2)))
+        assertThatThrownBy(
+                        () -> RocksDbLibraryLoader.requireSupported(new RocksDB.Version((byte) 7, (byte) 9, (byte) 2)))
                 .hasMessageContainingAll("RocksDB 7.9.2", "9.7.3", "org.rocksdb:rocksdbjni:" + RocksDB.rocksdbVersion())
                 // A host recommends no repair for this cause.
                 .hasCauseInstanceOf(LinkageError.class);

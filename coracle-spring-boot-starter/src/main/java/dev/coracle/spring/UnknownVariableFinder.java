@@ -75,7 +75,8 @@ final class UnknownVariableFinder {
 
     private static Stream<Variable> unknownIn(MapPropertySource source) {
         return Stream.of(source.getPropertyNames())
-                .filter(PREFIXED.asMatchPredicate().and(FOREIGN.asMatchPredicate().negate()))
+                .filter(PREFIXED.asMatchPredicate()
+                        .and(FOREIGN.asMatchPredicate().negate()))
                 .filter(name -> !isBound(name, source))
                 .sorted()
                 .map(name -> new Variable(
@@ -103,7 +104,7 @@ final class UnknownVariableFinder {
         String name = prefix + "." + component.getName().replaceAll("([A-Z])", "-$1");
         return component.getType().isRecord()
                 ? settings(name, component.getType())
-                : Stream.of(new Setting(
-                        ConfigurationPropertyName.of(name.toLowerCase(Locale.ROOT)), component.getType()));
+                : Stream.of(
+                        new Setting(ConfigurationPropertyName.of(name.toLowerCase(Locale.ROOT)), component.getType()));
     }
 }

@@ -23,7 +23,8 @@ final class Warnings extends AppenderBase<ILoggingEvent> implements AutoCloseabl
     @Override
     protected void append(ILoggingEvent event) {
         // The build has its own system properties and variables, such as coracle.root and CORACLE_CI_BASE.
-        if (!event.getFormattedMessage().matches("(coracle\\.\\S+ \\(system property\\)|CORACLE_\\S+ \\(environment).*")) {
+        if (!event.getFormattedMessage()
+                .matches("(coracle\\.\\S+ \\(system property\\)|CORACLE_\\S+ \\(environment).*")) {
             lines.add(event.getFormattedMessage());
         }
     }

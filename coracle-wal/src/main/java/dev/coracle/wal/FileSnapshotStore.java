@@ -230,7 +230,10 @@ public final class FileSnapshotStore implements SnapshotStore {
             return source.metadata();
         } catch (DamagedSnapshotException e) {
             // Omit the exception's advice to restore the file, which applies only if there is no fallback.
-            LOG.warn("skipping the damaged snapshot {}: {}", directory.resolve(fileName(id)), String.valueOf(e.getCause()));
+            LOG.warn(
+                    "skipping the damaged snapshot {}: {}",
+                    directory.resolve(fileName(id)),
+                    String.valueOf(e.getCause()));
             damaged.add(id);
             return null;
         } catch (IOException e) {

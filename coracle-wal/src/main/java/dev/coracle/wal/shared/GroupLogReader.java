@@ -1,6 +1,5 @@
 package dev.coracle.wal.shared;
 
-import java.util.Objects;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
@@ -8,6 +7,7 @@ import dev.coracle.raft.Entry;
 import dev.coracle.raft.SnapshotMetadata;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.LongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
