@@ -65,6 +65,9 @@
     <netty.version>4.2.17.Final</netty.version>
     <!-- The older line, which members must bear beside them. -->
     <netty41.version>4.1.141.Final</netty41.version>
+    <!-- That of gRPC, which brings it at run time. Use only what Gson 2.10 has, as gRPC 1.60 brings that version. -->
+    <gson.version>2.14.0</gson.version>
+    <asm.version>9.11.1</asm.version>
     <jctools.version>4.0.7</jctools.version>
     <pcollections.version>5.0.0</pcollections.version>
     <jetcd.version>0.8.7</jetcd.version>
@@ -80,6 +83,7 @@
     <spring.version>6.2.19</spring.version>
     <spring-integration.version>6.5.10</spring-integration.version>
     <shedlock.version>6.10.0</shedlock.version>
+    <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jmh.version>1.37</jmh.version>
     <errorprone.version>2.50.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
@@ -146,6 +150,7 @@
       <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>${assertj.version}</version></dependency>
       <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><version>${archunit.version}</version></dependency>
       <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><version>${protobuf.version}</version></dependency>
+      <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>${gson.version}</version></dependency>
       <dependency><groupId>org.jctools</groupId><artifactId>jctools-core</artifactId><version>${jctools.version}</version></dependency>
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>
       <dependency><groupId>org.slf4j</groupId><artifactId>jul-to-slf4j</artifactId><version>${slf4j.version}</version></dependency>

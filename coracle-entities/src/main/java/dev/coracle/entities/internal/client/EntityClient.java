@@ -84,7 +84,7 @@ public final class EntityClient<S> implements Entities<S> {
         StateField field = StateField.of(version.state.schema, path);
         Set<Long> comparable = comparableSchemas.computeIfAbsent(
                 path,
-                absent -> RecordBytecode.recordThatMayChange(schema.stateClass(), path)
+                absent -> RecordBytecode.whyMayChange(schema.stateClass(), path)
                                 .isPresent()
                         ? Set.of()
                         : new CopyOnWriteArraySet<>(Set.of(version.state.schema.id)));

@@ -1,7 +1,9 @@
 package dev.coracle.entities.internal.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
@@ -65,35 +67,49 @@ class RecordBytecodeTest {
         }
     }
 
+    private static Set<String> unchangedFields(Class<?> type, byte[] classFile) {
+        return RecordBytecode.inspect(type, new ByteArrayInputStream(classFile)).unchanged();
+    }
+
+    @Test
+    void aClassFileThatIsMissingOrTooNewIsNamedAsTheReason() throws IOException {
+        byte[] future = classFile(Compact.class);
+        future[7] = 127;
+        RecordBytecode.Finding finding = RecordBytecode.inspect(Compact.class, new ByteArrayInputStream(future));
+        assertThat(finding.unchanged()).isEmpty();
+        assertThat(finding.reason()).contains("Compact", "version 127", "upgrade org.ow2.asm:asm");
+        assertThat(RecordBytecode.inspect(Compact.class, null).reason()).contains("class file cannot be read");
+    }
+
     @Test
     void validationLeavesAFieldUnchangedAndOtherAssignmentsDoNot() throws IOException {
-        assertThat(RecordBytecode.unchangedFields(Compact.class, classFile(Compact.class)))
+        assertThat(unchangedFields(Compact.class, classFile(Compact.class)))
                 .containsOnly("checked", "plain", "required");
-        assertThat(RecordBytecode.unchangedFields(Explicit.class, classFile(Explicit.class)))
+        assertThat(unchangedFields(Explicit.class, classFile(Explicit.class)))
                 .containsOnly("kept");
     }
 
     @Test
     void eachRecordOnAPathIsChecked() {
         for (String prefix : List.of("optional.", "box.content.content.")) {
-            assertThat(RecordBytecode.recordThatMayChange(State.class, prefix + "kept"))
+            assertThat(RecordBytecode.whyMayChange(State.class, prefix + "kept"))
                     .isEmpty();
-            assertThat(RecordBytecode.recordThatMayChange(State.class, prefix + "first"))
-                    .contains(Explicit.class);
+            assertThat(RecordBytecode.whyMayChange(State.class, prefix + "first"))
+                    .get(STRING).contains("accessor of Explicit may change");
         }
-        assertThat(RecordBytecode.recordThatMayChange(State.class, "replaced.kept"))
-                .contains(State.class);
+        assertThat(RecordBytecode.whyMayChange(State.class, "replaced.kept"))
+                .get(STRING).contains("accessor of State may change");
     }
 
     @Test
     void aCorruptClassFileCausesNoException() throws IOException {
         byte[] file = classFile(Compact.class);
-        assertThat(RecordBytecode.unchangedFields(Compact.class, Arrays.copyOf(file, 100)))
+        assertThat(unchangedFields(Compact.class, Arrays.copyOf(file, 100)))
                 .isEmpty();
         for (int seed = 0; seed < file.length; seed++) {
             byte[] corrupt = file.clone();
             corrupt[seed] = (byte) new Random(seed).nextInt();
-            Set<String> unchanged = RecordBytecode.unchangedFields(Compact.class, corrupt);
+            Set<String> unchanged = unchangedFields(Compact.class, corrupt);
             assertThat(unchanged).as("seed %d", seed).hasSizeLessThan(8);
         }
     }
