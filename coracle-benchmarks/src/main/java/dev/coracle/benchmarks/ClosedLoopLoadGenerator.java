@@ -5,6 +5,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.HdrHistogram.Histogram;
 
 /**
  * A closed-loop load generator that keeps a fixed number of proposals in flight. It waits for the oldest proposal, and
@@ -37,10 +38,10 @@ public final class ClosedLoopLoadGenerator {
      * @param failed the number of failed proposals
      * @param nanos the duration of the run
      */
-    public record Result(LatencyHistogram latencies, long failed, long nanos) {
+    public record Result(Histogram latencies, long failed, long nanos) {
         /** Returns the number of successful proposals per second. */
         public double perSecond() {
-            return latencies.count() * 1e9 / nanos;
+            return latencies.getTotalCount() * 1e9 / nanos;
         }
     }
 
@@ -50,7 +51,7 @@ public final class ClosedLoopLoadGenerator {
      * @throws CompletionException if a proposal fails in a way that aborts the run
      */
     public Result run(long nanos) {
-        LatencyHistogram latencies = new LatencyHistogram();
+        Histogram latencies = new Histogram(3);
         long failed = 0;
         long begin = System.nanoTime();
         long now = begin;
@@ -62,7 +63,7 @@ public final class ClosedLoopLoadGenerator {
             boolean answered = isAnswered(oldest);
             now = System.nanoTime();
             if (answered) {
-                latencies.record(now - oldest.beginNanos);
+                latencies.recordValue(now - oldest.beginNanos);
             } else {
                 failed++;
             }

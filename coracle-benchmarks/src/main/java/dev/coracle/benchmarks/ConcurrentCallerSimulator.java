@@ -5,6 +5,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +40,7 @@ public final class ConcurrentCallerSimulator {
 
     /** Runs the load for {@code nanos} nanoseconds, and leaves the last proposals in flight. */
     public ClosedLoopLoadGenerator.Result run(long nanos) throws InterruptedException {
-        LatencyHistogram latencies = new LatencyHistogram();
+        Histogram latencies = new Histogram(3);
         long failed = 0;
         long begin = System.nanoTime();
         long now = begin;
@@ -52,7 +53,7 @@ public final class ConcurrentCallerSimulator {
             underWay--;
             now = System.nanoTime();
             if (answer.failure == null) {
-                latencies.record(now - answer.beginNanos);
+                latencies.recordValue(now - answer.beginNanos);
             } else {
                 failed++;
                 onFailure.accept(answer.failure);

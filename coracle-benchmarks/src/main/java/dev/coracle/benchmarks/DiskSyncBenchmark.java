@@ -6,6 +6,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import org.HdrHistogram.Histogram;
 
 /**
  * Measures the raw disk. One thread makes small sequential writes to a preallocated file, each followed by an
@@ -24,10 +25,10 @@ public final class DiskSyncBenchmark {
      * @param latencies the latency of each write with its fdatasync
      * @param nanos the total duration
      */
-    public record Syncs(LatencyHistogram latencies, long nanos) {
+    public record Syncs(Histogram latencies, long nanos) {
         /** Returns the number of writes per second. Each write includes its fdatasync. */
         public double perSecond() {
-            return latencies.count() * 1e9 / nanos;
+            return latencies.getTotalCount() * 1e9 / nanos;
         }
     }
 
@@ -38,15 +39,15 @@ public final class DiskSyncBenchmark {
             file.write(ByteBuffer.allocate(MOST_SYNCS * WRITE_BYTES));
             file.force(true);
             ByteBuffer bytes = ByteBuffer.allocateDirect(WRITE_BYTES);
-            LatencyHistogram latencies = new LatencyHistogram();
+            Histogram latencies = new Histogram(3);
             long begin = System.nanoTime();
             long end = begin;
-            while (latencies.count() < MOST_SYNCS && end - begin < MOST_NANOS) {
+            while (latencies.getTotalCount() < MOST_SYNCS && end - begin < MOST_NANOS) {
                 long before = end;
-                file.write(bytes.clear(), latencies.count() * WRITE_BYTES);
+                file.write(bytes.clear(), latencies.getTotalCount() * WRITE_BYTES);
                 file.force(false);
                 end = System.nanoTime();
-                latencies.record(end - before);
+                latencies.recordValue(end - before);
             }
             return new Syncs(latencies, end - begin);
         } finally {

@@ -6,6 +6,7 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
+import org.HdrHistogram.Histogram;
 
 /**
  * An open-loop load generator, which sends proposals on a schedule without waiting for earlier responses. Latency is
@@ -57,10 +58,10 @@ public final class OpenLoopLoadGenerator {
      * @param unsent the number of scheduled proposals that were never sent
      * @param nanos the planned duration of the run, or the time until the last response if that is longer
      */
-    public record Result(LatencyHistogram latencies, long failed, long unsent, long nanos) {
+    public record Result(Histogram latencies, long failed, long unsent, long nanos) {
         /** Returns the number of successful proposals per second. */
         public double perSecond() {
-            return latencies.count() * 1e9 / nanos;
+            return latencies.getTotalCount() * 1e9 / nanos;
         }
     }
 
@@ -70,7 +71,7 @@ public final class OpenLoopLoadGenerator {
      */
     public Result run(long nanos) throws InterruptedException {
         ArrayDeque<Flight> flights = new ArrayDeque<>();
-        LatencyHistogram latencies = new LatencyHistogram();
+        Histogram latencies = new Histogram(3);
         long failed = 0;
         long unsent = 0;
         long giveUp = nanos + nanos / 10;
@@ -87,7 +88,7 @@ public final class OpenLoopLoadGenerator {
                     onFailure.accept(
                             oldest.answer.handle((result, failure) -> failure).join());
                 } else {
-                    latencies.record(waiter.nanoTime() - begin - oldest.dueNanos);
+                    latencies.recordValue(waiter.nanoTime() - begin - oldest.dueNanos);
                 }
             } else if (due < nanos && now >= giveUp) {
                 for (; due < nanos; due += gapNanos.getAsLong()) {

@@ -1,5 +1,7 @@
 package dev.coracle.benchmarks;
 
+import org.HdrHistogram.Histogram;
+
 /**
  * The results for one number of proposals in flight. Durations are in microseconds.
  *
@@ -42,19 +44,19 @@ record ThroughputAndLatencyResult(
             DiskSyncBenchmark.Syncs rawBefore,
             DiskSyncBenchmark.Syncs rawAfter,
             boolean leaderChanged) {
-        LatencyHistogram latencies = result.latencies();
-        double thousands = latencies.count() / 1e3;
+        Histogram latencies = result.latencies();
+        double thousands = latencies.getTotalCount() / 1e3;
         double rawPerSecond = (rawBefore.perSecond() + rawAfter.perSecond()) / 2;
-        double rawP50 = (micros(rawBefore.latencies(), 0.5) + micros(rawAfter.latencies(), 0.5)) / 2;
-        double p50 = micros(latencies, 0.5);
+        double rawP50 = (micros(rawBefore.latencies(), 50) + micros(rawAfter.latencies(), 50)) / 2;
+        double p50 = micros(latencies, 50);
         return new ThroughputAndLatencyResult(
                 inFlight,
-                latencies.count(),
+                latencies.getTotalCount(),
                 result.failed(),
                 result.perSecond(),
                 p50,
-                micros(latencies, 0.99),
-                micros(latencies, 0.999),
+                micros(latencies, 99),
+                micros(latencies, 99.9),
                 syncs / thousands,
                 allocatedBytes / thousands,
                 rawPerSecond,
@@ -64,7 +66,7 @@ record ThroughputAndLatencyResult(
                 leaderChanged);
     }
 
-    private static double micros(LatencyHistogram latencies, double part) {
-        return latencies.quantile(part) / 1e3;
+    private static double micros(Histogram latencies, double percentile) {
+        return latencies.getValueAtPercentile(percentile) / 1e3;
     }
 }

@@ -32,7 +32,7 @@ class ClosedLoopLoadGeneratorTest {
 
         assertThat(depths.subList(0, 4)).containsExactly(1, 2, 3, 4);
         assertThat(depths.subList(4, depths.size())).allMatch(depth -> depth == 4);
-        assertThat(result.latencies().count()).isEqualTo(depths.size() - 3).isPositive();
+        assertThat(result.latencies().getTotalCount()).isEqualTo(depths.size() - 3).isPositive();
         assertThat(result.failed()).isZero();
         assertThat(open).hasSize(3);
         open.forEach(future -> future.complete(null));
@@ -52,7 +52,7 @@ class ClosedLoopLoadGeneratorTest {
         ClosedLoopLoadGenerator.Result result = loop.run(1_000_000);
 
         assertThat(result.failed()).isEqualTo(calls[0] / 2);
-        assertThat(result.latencies().count()).isEqualTo(calls[0] - calls[0] / 2);
+        assertThat(result.latencies().getTotalCount()).isEqualTo(calls[0] - calls[0] / 2);
     }
 
     @Test

@@ -51,8 +51,8 @@ class OpenLoopLoadGeneratorTest {
         OpenLoopLoadGenerator.Result result = loop(100, time -> time + 25).run(55);
 
         assertThat(sent).containsExactly(10L, 20L, 30L, 40L, 50L);
-        assertThat(result.latencies().count()).isEqualTo(5);
-        assertThat(result.latencies().quantile(1)).isEqualTo(25);
+        assertThat(result.latencies().getTotalCount()).isEqualTo(5);
+        assertThat(result.latencies().getValueAtPercentile(100)).isEqualTo(25);
         assertThat(result.unsent()).isZero();
         assertThat(result.nanos()).isEqualTo(75);
     }
@@ -64,7 +64,7 @@ class OpenLoopLoadGeneratorTest {
                 loop(1, time -> Math.max(time, 44) + 1).run(55);
 
         assertThat(sent).containsExactly(10L, 45L, 46L, 47L, 50L);
-        assertThat(LongStream.rangeClosed(0, 4).map(rank -> result.latencies().quantile(0.1 + rank * 0.2)))
+        assertThat(LongStream.rangeClosed(0, 4).map(rank -> result.latencies().getValueAtPercentile(10 + rank * 20)))
                 .containsExactly(1L, 8L, 17L, 26L, 35L);
     }
 
@@ -73,7 +73,7 @@ class OpenLoopLoadGeneratorTest {
         OpenLoopLoadGenerator.Result result = loop(2, time -> time + 200).run(100);
 
         assertThat(sent).containsExactly(10L, 20L);
-        assertThat(result.latencies().count()).isEqualTo(2);
+        assertThat(result.latencies().getTotalCount()).isEqualTo(2);
         assertThat(result.unsent()).isEqualTo(7);
     }
 
@@ -87,7 +87,7 @@ class OpenLoopLoadGeneratorTest {
         OpenLoopLoadGenerator.Result result =
                 new OpenLoopLoadGenerator(() -> GAP, 100, slow, failures::add, waiter).run(100);
 
-        assertThat(result.latencies().count()).isEqualTo(2);
+        assertThat(result.latencies().getTotalCount()).isEqualTo(2);
         assertThat(result.unsent()).isEqualTo(7);
         assertThat(result.nanos()).isEqualTo(110);
     }
@@ -101,7 +101,7 @@ class OpenLoopLoadGeneratorTest {
                 .run(25);
 
         assertThat(result.failed()).isEqualTo(2);
-        assertThat(result.latencies().count()).isZero();
+        assertThat(result.latencies().getTotalCount()).isZero();
         assertThat(failures).containsExactly(failure, failure);
     }
 

@@ -1,7 +1,7 @@
 package dev.coracle.race;
 
-import dev.coracle.benchmarks.LatencyHistogram;
 import java.util.Locale;
+import org.HdrHistogram.Histogram;
 
 /**
  * The result of one measurement of one system.
@@ -30,14 +30,14 @@ public record BenchmarkSample(
 
     /** Computes a sample from the raw results of a measurement. */
     static BenchmarkSample of(
-            double perSecond, LatencyHistogram latencies, long processorNanos, long failed, long unsent) {
+            double perSecond, Histogram latencies, long processorNanos, long failed, long unsent) {
         return new BenchmarkSample(
-                latencies.count(),
+                latencies.getTotalCount(),
                 perSecond,
-                latencies.quantile(0.5) / NANOS_PER_MILLI,
-                latencies.quantile(0.99) / NANOS_PER_MILLI,
-                latencies.quantile(0.999) / NANOS_PER_MILLI,
-                processorNanos / NANOS_PER_MICRO / latencies.count(),
+                latencies.getValueAtPercentile(50) / NANOS_PER_MILLI,
+                latencies.getValueAtPercentile(99) / NANOS_PER_MILLI,
+                latencies.getValueAtPercentile(99.9) / NANOS_PER_MILLI,
+                processorNanos / NANOS_PER_MICRO / latencies.getTotalCount(),
                 failed,
                 unsent);
     }

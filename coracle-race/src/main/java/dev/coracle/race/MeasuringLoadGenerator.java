@@ -3,7 +3,6 @@ package dev.coracle.race;
 import dev.coracle.benchmarks.ClosedLoopLoadGenerator;
 import dev.coracle.benchmarks.ConcurrentCallerSimulator;
 import dev.coracle.benchmarks.DiskSyncBenchmark;
-import dev.coracle.benchmarks.LatencyHistogram;
 import dev.coracle.benchmarks.LoadGeneratorClock;
 import dev.coracle.benchmarks.OpenLoopLoadGenerator;
 import java.io.IOException;
@@ -14,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /** Generates a load from one thread, and measures it as a {@link BenchmarkSample}. */
@@ -25,7 +25,7 @@ public final class MeasuringLoadGenerator {
     private @Nullable Throwable firstFailure;
 
     /** The latencies of all measurements so far in which requests arrived at random times (open loop). */
-    private final LatencyHistogram latencies = new LatencyHistogram();
+    private final Histogram latencies = new Histogram(3);
 
     /** Creates a meter that calls {@code request} to send each request. */
     public MeasuringLoadGenerator(Supplier<CompletableFuture<?>> request) {
@@ -65,7 +65,7 @@ public final class MeasuringLoadGenerator {
         ClosedLoopLoadGenerator.Result result = loop.run(TimeUnit.MILLISECONDS.toNanos(millis));
         processor = processorNanos() - processor;
         long failed = result.failed() + loop.drain();
-        if (result.latencies().count() == 0) {
+        if (result.latencies().getTotalCount() == 0) {
             throw new IllegalStateException("With " + callers + " callers all requests failed", firstFailure);
         }
         return BenchmarkSample.of(result.perSecond(), result.latencies(), processor, failed, 0);
@@ -73,7 +73,7 @@ public final class MeasuringLoadGenerator {
 
     /** The 99th percentile of latency over all open-loop runs, in which requests arrive at random times. */
     public double p99Millis() {
-        return latencies.quantile(0.99) / 1e6;
+        return latencies.getValueAtPercentile(99) / 1e6;
     }
 
     /** Sends requests until one succeeds, because a client may first have to connect and find the leader. */
