@@ -20,6 +20,7 @@
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-api</artifactId></dependency>
     <!-- Certificates that are read again when they change. The transport brings it anyway. -->
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-util</artifactId></dependency>
+    <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-contracts</artifactId><scope>test</scope></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>

@@ -5,6 +5,7 @@ module dev.coracle {
     requires transitive dev.coracle.codec;
     requires transitive dev.coracle.transport.grpc;
     requires dev.coracle.wal;
+    requires com.google.gson;
     requires io.grpc.util;
     requires org.slf4j;
     requires static java.sql;
@@ -21,5 +22,6 @@ module dev.coracle {
     exports dev.coracle.internal.settings to
             dev.coracle.cli;
     exports dev.coracle.internal.status to
-            dev.coracle.etcd;
+            dev.coracle.etcd,
+            dev.coracle.metrics;
 }

@@ -32,7 +32,9 @@ class ClosedLoopLoadGeneratorTest {
 
         assertThat(depths.subList(0, 4)).containsExactly(1, 2, 3, 4);
         assertThat(depths.subList(4, depths.size())).allMatch(depth -> depth == 4);
-        assertThat(result.latencies().getTotalCount()).isEqualTo(depths.size() - 3).isPositive();
+        assertThat(result.latencies().getTotalCount())
+                .isEqualTo(depths.size() - 3)
+                .isPositive();
         assertThat(result.failed()).isZero();
         assertThat(open).hasSize(3);
         open.forEach(future -> future.complete(null));

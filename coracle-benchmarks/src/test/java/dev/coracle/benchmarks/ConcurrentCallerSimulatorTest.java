@@ -33,7 +33,9 @@ class ConcurrentCallerSimulatorTest {
 
         assertThat(failures).containsExactly(lost);
         assertThat(result.failed()).isZero();
-        assertThat(result.latencies().getTotalCount()).isEqualTo(made.size() - 4).isPositive();
+        assertThat(result.latencies().getTotalCount())
+                .isEqualTo(made.size() - 4)
+                .isPositive();
         made.forEach(future -> future.completeExceptionally(lost));
         assertThat(callers.drain()).isEqualTo(3);
     }

@@ -103,7 +103,13 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                         root + ".effects",
                         root + ".entities.internal",
                         root + ".etcd",
-                        root + ".metrics.EntityReadMeters"));
+                        root + ".metrics.EntityReadMeters",
+                        // The status page builds its data with JsonFields.
+                        root + ".metrics.StatusPage",
+                        root + ".metrics.StoreStatus",
+                        root + ".metrics.ClusterStatusJson",
+                        root + ".metrics.GroupStatusJson",
+                        root + ".metrics.ReplicaGridJson"));
     }
 
     static PackageOrder ofTransport(String root) {

@@ -1,5 +1,6 @@
 package dev.coracle.commands;
 
+import dev.coracle.node.text.TerminalText;
 import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.FileInputStream;
@@ -78,7 +79,7 @@ final class BackupFileReader extends InputStream {
 
     /** Returns the exception that reports a failed restore to the user. */
     CommandFailedException failure(Exception cause) {
-        return new CommandFailedException(GroupStatusFormatter.visible(
+        return new CommandFailedException(TerminalText.escape(
                 name() + ": " + (cutShort ? "nothing was restored: " + earlyEnd() : cause.getMessage())));
     }
 

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.coracle.ClusterClient;
 import dev.coracle.StopCheck;
+import dev.coracle.node.text.TerminalText;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
@@ -94,7 +95,7 @@ final class CanStopCommand extends MembershipCommands.Operation {
     }
 
     private static void print(List<String> lines, String prefix, PrintWriter out) {
-        lines.stream().limit(MAX_LINES).forEach(line -> out.println(prefix + GroupStatusFormatter.visible(line)));
+        lines.stream().limit(MAX_LINES).forEach(line -> out.println(prefix + TerminalText.escape(line)));
         if (lines.size() > MAX_LINES) {
             out.println(prefix + "and " + (lines.size() - MAX_LINES) + " more groups, which --json lists");
         }

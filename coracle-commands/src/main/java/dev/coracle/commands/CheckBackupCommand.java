@@ -1,6 +1,7 @@
 package dev.coracle.commands;
 
 import dev.coracle.BackupSummary;
+import dev.coracle.node.text.TerminalText;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -37,14 +38,14 @@ final class CheckBackupCommand implements Callable<Integer> {
                 BackupSummary backup = BackupSummary.check(in);
                 spec.commandLine()
                         .getOut()
-                        .println(GroupStatusFormatter.visible(in.name() + ": intact backup of the cluster \""
+                        .println(TerminalText.escape(in.name() + ": intact backup of the cluster \""
                                 + backup.clusterName() + "\", taken at " + backup.time()
                                 + (backup.groups().isEmpty()
                                         ? ""
                                         : "; groups: " + backup.groups().size())));
                 return ExitCode.OK;
             } catch (IOException e) {
-                throw new CommandFailedException(GroupStatusFormatter.visible(in.name() + ": " + e.getMessage()));
+                throw new CommandFailedException(TerminalText.escape(in.name() + ": " + e.getMessage()));
             }
         });
     }

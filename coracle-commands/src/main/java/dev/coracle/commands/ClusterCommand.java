@@ -10,6 +10,7 @@ import dev.coracle.commands.internal.GroupedCommandList;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.TerminalText;
 import dev.coracle.wal.shared.ReadOnlySharedLog;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -236,8 +237,8 @@ public final class ClusterCommand implements Runnable {
                     }
                 }
                 hosts.backupMatching(options::wants, out)
-                        .forEach(warning -> CliSubcommandBody.note(
-                                options.command, "warning: " + GroupStatusFormatter.visible(warning)));
+                        .forEach(warning ->
+                                CliSubcommandBody.note(options.command, "warning: " + TerminalText.escape(warning)));
             }
         }
     }

@@ -7,6 +7,7 @@ import dev.coracle.effects.EffectsControl;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.effects.GapReport;
 import dev.coracle.effects.PendingTimer;
+import dev.coracle.node.text.TerminalText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
@@ -84,7 +85,7 @@ final class EffectsCommand extends MembershipCommands.Operation {
         }
         EffectId last = upTo == null ? EffectId.NONE : EffectId.parse(upTo);
         if (!groups.appliesTo(client)) {
-            return perform(client.effects(), last, line -> out.println(GroupStatusFormatter.visible(line))) ? 0 : 1;
+            return perform(client.effects(), last, line -> out.println(TerminalText.escape(line))) ? 0 : 1;
         }
         if ((topic != null || recipient != null) && !groups.isOneGroup(cluster)) {
             throw new IllegalArgumentException(
@@ -100,9 +101,7 @@ final class EffectsCommand extends MembershipCommands.Operation {
                 cluster,
                 out,
                 (hosts, group) -> perform(
-                        hosts.effects(group),
-                        last,
-                        line -> out.println(GroupStatusFormatter.visible(group + ": " + line))));
+                        hosts.effects(group), last, line -> out.println(TerminalText.escape(group + ": " + line))));
     }
 
     /** Ends a rehearsal before the groups are released, so that a group that is created meanwhile is not held. */
@@ -162,19 +161,18 @@ final class EffectsCommand extends MembershipCommands.Operation {
                         "warning: these messages are blocked; correct your data, and continue with `cluster effects --accept-gaps`");
             }
         } catch (CommandFailedException e) {
-            out.println(GroupStatusFormatter.visible(
+            out.println(TerminalText.escape(
                     "warning: look for gaps with `cluster effects`; this search has failed: " + e.getMessage()));
         }
     }
 
     private static void print(GapReport report, PrintWriter out) {
         report.gaps()
-                .forEach(gap ->
-                        out.println(GroupStatusFormatter.visible("gap from " + gap.sender() + " to " + gap.recipient()
-                                + ": delivered up to " + gap.delivered() + ", received up to " + gap.received())));
+                .forEach(gap -> out.println(TerminalText.escape("gap from " + gap.sender() + " to " + gap.recipient()
+                        + ": delivered up to " + gap.delivered() + ", received up to " + gap.received())));
         report.problems()
                 .forEach((group, problem) ->
-                        out.println(GroupStatusFormatter.visible("warning: " + group + " may have gaps: " + problem)));
+                        out.println(TerminalText.escape("warning: " + group + " may have gaps: " + problem)));
     }
 
     /**
@@ -187,7 +185,7 @@ final class EffectsCommand extends MembershipCommands.Operation {
                     .noneMatch(backlog -> backlog.kind() == EffectsStatus.Kind.EVENTS
                             && backlog.name().equals(topic))) {
                 throw new IllegalArgumentException(
-                        "--drop: \"" + GroupStatusFormatter.visible(topic)
+                        "--drop: \"" + TerminalText.escape(topic)
                                 + "\" has no pending events; without options, this command lists the topics with pending events");
             }
             // Tolerate a failure of the count, because a leader that runs an older Coracle release cannot count events.

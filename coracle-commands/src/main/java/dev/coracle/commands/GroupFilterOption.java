@@ -4,6 +4,7 @@ import dev.coracle.ClusterClient;
 import dev.coracle.HostClient;
 import dev.coracle.PlacementStatus;
 import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.TerminalText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -72,7 +73,7 @@ final class GroupFilterOption {
     int forEach(ClusterConnectionOptions cluster, long host, PrintWriter out, Action action) throws IOException {
         try (HostClient hosts = cluster.openHosts()) {
             List<PlacementStatus.Group> groups =
-                    groups(hosts, doubt -> out.println(GroupStatusFormatter.visible("warning: " + doubt)));
+                    groups(hosts, doubt -> out.println(TerminalText.escape("warning: " + doubt)));
             List<String> all = groups.stream().map(PlacementStatus.Group::name).toList();
             List<String> chosen = new ArrayList<>(isGiven() ? matching(all, names) : all);
             groups.stream()
@@ -86,7 +87,7 @@ final class GroupFilterOption {
                 try {
                     well &= action.run(hosts, group);
                 } catch (CommandFailedException e) {
-                    out.println(GroupStatusFormatter.visible(group + ": " + e.getMessage()));
+                    out.println(TerminalText.escape(group + ": " + e.getMessage()));
                     well = false;
                 }
             }
@@ -134,8 +135,8 @@ final class GroupFilterOption {
     static List<String> matching(Collection<String> groups, List<String> names) {
         for (String name : names) {
             if (groups.stream().noneMatch(group -> isMeant(group, name))) {
-                throw new CommandFailedException(GroupStatusFormatter.visible(
-                        "there is no group \"" + name + "\"; the groups are " + describe(groups)));
+                throw new CommandFailedException(
+                        TerminalText.escape("there is no group \"" + name + "\"; the groups are " + describe(groups)));
             }
         }
         return groups.stream()

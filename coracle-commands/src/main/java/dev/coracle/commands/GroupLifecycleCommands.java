@@ -4,6 +4,7 @@ import dev.coracle.DeletionReport;
 import dev.coracle.GroupRestore;
 import dev.coracle.HostClient;
 import dev.coracle.StoreRevisions;
+import dev.coracle.node.text.TerminalText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -59,13 +60,13 @@ final class GroupLifecycleCommands {
                     "All data of this group will be permanently deleted.", "the group's name", group, yes);
             DeletionReport report = ClusterConnectionOptions.await(hosts.deleteAndReport(group));
             if (!report.existed()) {
-                throw new CommandFailedException(GroupStatusFormatter.visible("there is no group \"" + group + "\""));
+                throw new CommandFailedException(TerminalText.escape("there is no group \"" + group + "\""));
             }
             out.println(group + " is deleted");
-            report.lines().forEach(line -> out.println("warning: " + GroupStatusFormatter.visible(line)));
+            report.lines().forEach(line -> out.println("warning: " + TerminalText.escape(line)));
             ClusterConnectionOptions.await(hosts.placement()).obstacles().stream()
                     .filter(obstacle -> obstacle.contains("\"" + group + "\"") || obstacle.contains("\"" + group + "/"))
-                    .forEach(obstacle -> out.println("warning: " + GroupStatusFormatter.visible(obstacle)));
+                    .forEach(obstacle -> out.println("warning: " + TerminalText.escape(obstacle)));
             return 0;
         }
     }
@@ -133,7 +134,7 @@ final class GroupLifecycleCommands {
                         .onLastEvent(new LastSurvivingEventPrinter(out, options.publishes()));
                 if (replace) {
                     List<String> chosen = name == null ? groups : List.of(name);
-                    out.println(GroupStatusFormatter.visible("replacing the current state of "
+                    out.println(TerminalText.escape("replacing the current state of "
                             + (chosen.isEmpty() ? "every group that the backup has" : String.join(", ", chosen))));
                     ConfirmationPrompt.allowCancel(out, yes);
                 }

@@ -6,21 +6,19 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.coracle.GroupStatus;
 import dev.coracle.HostStatus;
 import dev.coracle.Member;
+import dev.coracle.node.text.TerminalText;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Formats the status of all groups, as collected in a {@link MergedGroupStatus}, as tables or as JSON. */
 final class GroupStatusFormatter {
     private static final int WORST = 50;
-    private static final Pattern INVISIBLE = Pattern.compile("[\\p{Cc}\\p{Zl}\\p{Zp}\\u202a-\\u202e\\u2066-\\u2069]");
 
     private GroupStatusFormatter() {}
 
@@ -65,7 +63,7 @@ final class GroupStatusFormatter {
                 lines.addAll(paragraph);
             }
         }
-        return lines.stream().map(GroupStatusFormatter::visible).toList();
+        return lines.stream().map(TerminalText::escape).toList();
     }
 
     /** Returns the group's problem and warning messages, which are too long for a table cell. */
@@ -171,16 +169,5 @@ final class GroupStatusFormatter {
 
     private static String word(Enum<?> value) {
         return value.name().toLowerCase(Locale.ROOT);
-    }
-
-    /**
-     * Escapes control characters, so that a text such as a state machine's exception message cannot manipulate the
-     * terminal.
-     */
-    static String visible(String text) {
-        return INVISIBLE
-                .matcher(text)
-                .replaceAll(found -> Matcher.quoteReplacement(String.format(
-                        Locale.ROOT, "\\u%04x", (int) found.group().charAt(0))));
     }
 }

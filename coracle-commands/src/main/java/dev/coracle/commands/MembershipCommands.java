@@ -12,6 +12,7 @@ import dev.coracle.MemberChanges;
 import dev.coracle.MemberReport;
 import dev.coracle.PlacementStatus;
 import dev.coracle.SnapshotTransfer;
+import dev.coracle.node.text.TerminalText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -92,13 +93,13 @@ final class MembershipCommands {
                 reports.stream()
                         .flatMap(report -> report.advice().stream())
                         .distinct()
-                        .forEach(advice -> out.println("advice: " + GroupStatusFormatter.visible(advice)));
+                        .forEach(advice -> out.println("advice: " + TerminalText.escape(advice)));
                 if (problems.isEmpty() && placement.isPresent()) {
                     placement
                             .get()
                             .details()
                             .warnings()
-                            .forEach(advice -> out.println("advice: " + GroupStatusFormatter.visible(advice)));
+                            .forEach(advice -> out.println("advice: " + TerminalText.escape(advice)));
                 }
             }
             return problems.isEmpty() ? 0 : 1;
@@ -135,7 +136,7 @@ final class MembershipCommands {
                 ClusterStatusFormatter.usage(reports), ClusterStatusFormatter.transfers(reports), problems, hint)) {
             if (!paragraph.isEmpty()) {
                 out.println();
-                paragraph.forEach(line -> out.println(GroupStatusFormatter.visible(line)));
+                paragraph.forEach(line -> out.println(TerminalText.escape(line)));
             }
         }
     }
@@ -372,7 +373,7 @@ final class MembershipCommands {
             ClusterConnectionOptions.member(client, id);
             try (HostClient hosts = cluster.openHosts()) {
                 List<String> harm = QuorumLossAnalyzer.lines(id, MergedGroupStatus.ask(hosts, null));
-                harm.forEach(line -> out.println(GroupStatusFormatter.visible(line)));
+                harm.forEach(line -> out.println(TerminalText.escape(line)));
                 if (dryRun) {
                     out.println(
                             (harm.isEmpty() ? "each of its groups keeps a majority; " : "") + "nothing was changed");
@@ -386,7 +387,7 @@ final class MembershipCommands {
                         .thenApply(PlacementStatus::obstacles)
                         .exceptionally(unknown -> List.of())
                         .join()
-                        .forEach(text -> out.println(GroupStatusFormatter.visible(text)));
+                        .forEach(text -> out.println(TerminalText.escape(text)));
             }
             printMembers(client, out);
             return 0;

@@ -6,6 +6,7 @@ import dev.coracle.HostStatus;
 import dev.coracle.Member;
 import dev.coracle.PlacementStatus;
 import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.TerminalText;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -94,7 +95,7 @@ final class MergedGroupStatus {
             }
         });
         if (survey.answers.isEmpty()) {
-            throw new CommandFailedException(GroupStatusFormatter.visible(String.join("; ", survey.silences)));
+            throw new CommandFailedException(TerminalText.escape(String.join("; ", survey.silences)));
         }
         Set<String> all = new TreeSet<>(survey.replicas.keySet());
         try {

@@ -1,5 +1,6 @@
 package dev.coracle.commands;
 
+import dev.coracle.node.text.TerminalText;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -73,7 +74,7 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
             if (argument.indexOf('\ufffd') >= 0) {
                 throw new ParameterException(
                         command.commandLine(),
-                        '"' + GroupStatusFormatter.visible(argument.replace('\ufffd', '?'))
+                        '"' + TerminalText.escape(argument.replace('\ufffd', '?'))
                                 + "\" has characters that cannot be decoded. Pass it as UTF-8, and set a UTF-8 locale that"
                                 + " `locale -a` lists, such as LC_ALL=C.UTF-8");
             }

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.coracle.PlacementDetails;
 import dev.coracle.PlacementStatus;
+import dev.coracle.node.text.TerminalText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -52,7 +53,7 @@ final class PlacementStatusFormatter {
             lines.addAll(status.obstacles());
             details.warnings().forEach(warning -> lines.add("warning: " + warning));
         }
-        return lines.stream().map(GroupStatusFormatter::visible).toList();
+        return lines.stream().map(TerminalText::escape).toList();
     }
 
     private static List<String> row(

@@ -6,6 +6,7 @@ import dev.coracle.GroupStatus;
 import dev.coracle.HostClient;
 import dev.coracle.Member;
 import dev.coracle.PlacementStatus;
+import dev.coracle.node.text.TerminalText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -104,7 +105,7 @@ final class RecoverGroupCommand extends GroupAdminCommands.Operation {
             step.run();
             return true;
         } catch (CommandFailedException e) {
-            out.println(GroupStatusFormatter.visible(group + ": " + e.getMessage()));
+            out.println(TerminalText.escape(group + ": " + e.getMessage()));
             return false;
         }
     }
@@ -150,7 +151,7 @@ final class RecoverGroupCommand extends GroupAdminCommands.Operation {
         try {
             hosts.restore(GroupRestore.empty(group).replacing());
         } catch (IOException e) {
-            throw new CommandFailedException(GroupStatusFormatter.visible(String.valueOf(e.getMessage())));
+            throw new CommandFailedException(TerminalText.escape(String.valueOf(e.getMessage())));
         }
     }
 }

@@ -3,6 +3,7 @@ package dev.coracle.commands;
 import dev.coracle.HostClient;
 import dev.coracle.PlacementStatus;
 import dev.coracle.node.text.Phrase;
+import dev.coracle.node.text.TerminalText;
 import java.io.PrintWriter;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -102,9 +103,7 @@ final class ReplicaPlacementCommands {
                     if (status.moving().isEmpty()
                             || !status.obstacles().isEmpty()
                             || !Phrase.STILL_DRAINING.isIn(unfinished.getMessage())) {
-                        status.obstacles().stream()
-                                .map(GroupStatusFormatter::visible)
-                                .forEach(out::println);
+                        status.obstacles().stream().map(TerminalText::escape).forEach(out::println);
                         throw unfinished;
                     }
                     out.println(ClusterStatusFormatter.hostName(id) + " still has " + host.replicas() + " replicas");

@@ -2,6 +2,7 @@ package dev.coracle.commands;
 
 import dev.coracle.ClusterClient;
 import dev.coracle.Verification;
+import dev.coracle.node.text.TerminalText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -40,7 +41,7 @@ final class VerifyCommand extends MembershipCommands.Operation {
                 // Print the digests only for groups with a problem. Otherwise, the output for hundreds of consistent
                 // groups would hide the one group whose replicas differ.
                 boolean brief = result.problems().isEmpty();
-                return report(result, brief, line -> out.println(group + ": " + GroupStatusFormatter.visible(line)));
+                return report(result, brief, line -> out.println(group + ": " + TerminalText.escape(line)));
             });
         }
         return report(ClusterConnectionOptions.await(client.verify(timeout)), false, out::println) ? 0 : 1;

@@ -1,13 +1,13 @@
 package dev.coracle.metrics;
 
 import static dev.coracle.metrics.ClusterStatusJson.array;
-import static dev.coracle.metrics.ClusterStatusJson.quoted;
 import static dev.coracle.metrics.ClusterStatusJson.word;
 
 import dev.coracle.GroupCounts;
 import dev.coracle.GroupStatus;
 import dev.coracle.HostStatus;
 import dev.coracle.PlacementStatus;
+import dev.coracle.internal.status.JsonFields;
 import org.jspecify.annotations.Nullable;
 
 /** Formats the status of a host's groups, and of replica moves between hosts, as JSON for the status page. */
@@ -16,42 +16,45 @@ final class GroupStatusJson {
 
     private GroupStatusJson() {}
 
-    static String of(HostStatus host) {
-        return "{\"count\":" + host.groups().size()
-                + ",\"leading\":" + host.leading()
-                + ",\"leaderless\":" + host.leaderless()
-                + ",\"stopped\":" + host.stopped()
-                + ",\"toleratingNoFailure\":" + host.toleratingNoFailure()
-                + ",\"worst\":" + array(host.worst(WORST), GroupStatusJson::group) + "}";
+    static JsonFields of(HostStatus host) {
+        return new JsonFields()
+                .with("count", host.groups().size())
+                .with("leading", host.leading())
+                .with("leaderless", host.leaderless())
+                .with("stopped", host.stopped())
+                .with("toleratingNoFailure", host.toleratingNoFailure())
+                .with("worst", array(host.worst(WORST), GroupStatusJson::group));
     }
 
-    static String group(GroupStatus group) {
-        return "{\"name\":" + quoted(group.name())
-                + ",\"type\":" + quoted(group.type())
-                + ",\"state\":" + word(group.state())
-                + ",\"leader\":" + quoted(Long.toUnsignedString(group.leader()))
-                + ",\"term\":" + quoted(Long.toUnsignedString(group.term()))
-                + ",\"commit\":" + group.commit()
-                + ",\"applied\":" + group.applied()
-                + ",\"voters\":" + array(group.voters(), voter -> quoted(voter.toString()))
-                + ",\"toleratedFailures\":" + group.toleratedFailures()
-                + ",\"warnings\":" + array(group.warnings(), ClusterStatusJson::quoted)
-                + ",\"unreadyReason\":" + quoted(group.unreadyReason())
-                + ",\"problem\":" + quoted(group.problem().orElse("")) + "}";
+    static JsonFields group(GroupStatus group) {
+        return new JsonFields()
+                .with("name", group.name())
+                .with("type", group.type())
+                .with("state", word(group.state()))
+                .with("leader", Long.toUnsignedString(group.leader()))
+                .with("term", Long.toUnsignedString(group.term()))
+                .with("commit", group.commit())
+                .with("applied", group.applied())
+                .with("voters", array(group.voters(), Object::toString))
+                .with("toleratedFailures", group.toleratedFailures())
+                .with("warnings", group.warnings())
+                .with("unreadyReason", group.unreadyReason())
+                .with("problem", group.problem().orElse(""));
     }
 
     /**
-     * Formats the assignment of replicas to hosts as JSON. Returns the JSON literal {@code null} if the assignment is
-     * unknown, or if every group runs on all hosts.
+     * Formats the assignment of replicas to hosts as JSON. Returns null if the assignment is unknown, or if every group
+     * runs on all hosts.
      */
-    static String placement(@Nullable PlacementStatus status) {
+    static @Nullable JsonFields placement(@Nullable PlacementStatus status) {
         if (status == null || !isUsed(status)) {
-            return "null";
+            return null;
         }
-        return "{\"paused\":" + status.paused()
-                + ",\"hosts\":" + array(status.hosts(), GroupStatusJson::host)
-                + ",\"moving\":" + array(status.moving(), GroupStatusJson::move)
-                + ",\"planned\":" + status.planned().size() + "}";
+        return new JsonFields()
+                .with("paused", status.paused())
+                .with("hosts", array(status.hosts(), GroupStatusJson::host))
+                .with("moving", array(status.moving(), GroupStatusJson::move))
+                .with("planned", status.planned().size());
     }
 
     static boolean isUsed(@Nullable PlacementStatus status) {
@@ -59,27 +62,30 @@ final class GroupStatusJson {
                 && (!status.planned().isEmpty() || status.groups().stream().anyMatch(group -> group.replicas() > 0));
     }
 
-    private static String host(PlacementStatus.Host host) {
-        return "{\"id\":" + quoted(Long.toString(host.id()))
-                + ",\"zone\":" + quoted(host.zone())
-                + ",\"replicas\":" + host.replicas()
-                + ",\"leaders\":" + host.leaders()
-                + ",\"problem\":" + quoted(host.problem()) + "}";
+    private static JsonFields host(PlacementStatus.Host host) {
+        return new JsonFields()
+                .with("id", Long.toString(host.id()))
+                .with("zone", host.zone())
+                .with("replicas", host.replicas())
+                .with("leaders", host.leaders())
+                .with("problem", host.problem());
     }
 
-    static String move(PlacementStatus.Move move) {
-        return "{\"group\":" + quoted(move.group())
-                + ",\"from\":" + array(move.from(), host -> quoted(host.toString()))
-                + ",\"to\":" + quoted(Long.toString(move.to())) + "}";
+    static JsonFields move(PlacementStatus.Move move) {
+        return new JsonFields()
+                .with("group", move.group())
+                .with("from", array(move.from(), Object::toString))
+                .with("to", Long.toString(move.to()));
     }
 
-    static String counts(GroupCounts counts) {
+    static @Nullable JsonFields counts(GroupCounts counts) {
         return counts.isKnown()
-                ? "{\"count\":" + counts.groups()
-                        + ",\"leading\":" + counts.leading()
-                        + ",\"leaderless\":" + counts.leaderless()
-                        + ",\"stopped\":" + counts.stopped()
-                        + ",\"behind\":" + counts.behind() + "}"
-                : "null";
+                ? new JsonFields()
+                        .with("count", counts.groups())
+                        .with("leading", counts.leading())
+                        .with("leaderless", counts.leaderless())
+                        .with("stopped", counts.stopped())
+                        .with("behind", counts.behind())
+                : null;
     }
 }

@@ -1,5 +1,6 @@
 package dev.coracle.metrics;
 
+import dev.coracle.internal.status.JsonFields;
 import dev.coracle.metrics.MonitoringEndpoints.Response;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +13,8 @@ interface StatusPageSection {
     /**
      * Returns the store's size and capacity as JSON, for the status page. This method sends no request to the cluster.
      */
-    String summary();
+    @Nullable
+    JsonFields summary();
 
     /** Handles a {@code GET} request, or returns null if the path does not belong to this section. */
     @Nullable

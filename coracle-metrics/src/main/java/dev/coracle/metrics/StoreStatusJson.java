@@ -1,15 +1,16 @@
 package dev.coracle.metrics;
 
 import static dev.coracle.metrics.ClusterStatusJson.array;
-import static dev.coracle.metrics.ClusterStatusJson.quoted;
 import static dev.coracle.metrics.ClusterStatusJson.word;
 
+import dev.coracle.internal.status.JsonFields;
 import dev.coracle.store.Contender;
 import dev.coracle.store.LockDirectory;
 import dev.coracle.store.LockState;
 import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreStatus;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,53 +22,54 @@ final class StoreStatusJson {
 
     private StoreStatusJson() {}
 
-    static String size(@Nullable StoreStatus status, @Nullable StoreCapacity capacity) {
+    static @Nullable JsonFields size(@Nullable StoreStatus status, @Nullable StoreCapacity capacity) {
         if (status == null || capacity == null) {
-            return "null";
+            return null;
         }
-        return "{\"keys\":" + status.keys()
-                + ",\"leases\":" + status.leases()
-                + ",\"revision\":" + status.revision()
-                + ",\"growthRefused\":" + capacity.growthRefused()
-                + ",\"live\":" + usage(status.liveBytes(), status.limits().liveBytes())
-                + ",\"heap\":" + usage(capacity.heapUsedBytes(), capacity.heapLimitBytes())
-                + ",\"history\":" + usage(status.historyBytes(), status.limits().historyBytes()) + "}";
+        return new JsonFields()
+                .with("keys", status.keys())
+                .with("leases", status.leases())
+                .with("revision", status.revision())
+                .with("growthRefused", capacity.growthRefused())
+                .with("live", usage(status.liveBytes(), status.limits().liveBytes()))
+                .with("heap", usage(capacity.heapUsedBytes(), capacity.heapLimitBytes()))
+                .with("history", usage(status.historyBytes(), status.limits().historyBytes()));
     }
 
-    private static String usage(long usedBytes, long limitBytes) {
-        return "{\"usedBytes\":" + usedBytes + ",\"limitBytes\":" + limitBytes + "}";
+    private static JsonFields usage(long usedBytes, long limitBytes) {
+        return new JsonFields().with("usedBytes", usedBytes).with("limitBytes", limitBytes);
     }
 
-    static String locks(LockDirectory.Page page) {
-        return "{\"locks\":" + array(page.locks(), StoreStatusJson::lock) + ",\"next\":" + optional(page.next()) + "}";
+    static JsonFields locks(LockDirectory.Page page) {
+        return new JsonFields()
+                .with("locks", array(page.locks(), StoreStatusJson::lock))
+                .with("next", page.next());
     }
 
-    private static String lock(LockState lock) {
+    private static JsonFields lock(LockState lock) {
         List<Contender> waiters =
                 lock.waiters().stream().limit(WAITERS_PER_LOCK).toList();
-        return "{\"name\":" + quoted(lock.name())
-                + ",\"kind\":" + word(lock.kind())
-                + ",\"holders\":" + array(lock.holders(), StoreStatusJson::holder)
-                + ",\"waiters\":" + array(waiters, waiter -> "{" + fields(waiter) + "}")
-                + ",\"unlisted\":" + (lock.unlisted() + lock.waiters().size() - waiters.size()) + "}";
+        return new JsonFields()
+                .with("name", lock.name())
+                .with("kind", word(lock.kind()))
+                .with("holders", array(lock.holders(), StoreStatusJson::holder))
+                .with("waiters", array(waiters, StoreStatusJson::contender))
+                .with("unlisted", lock.unlisted() + lock.waiters().size() - waiters.size());
     }
 
-    private static String holder(Contender holder) {
-        return "{" + fields(holder)
-                + ",\"since\":" + optional(holder.since())
-                + ",\"warning\":" + optional(holder.warning().orElse(null))
-                + ",\"revocable\":" + (holder.origin() == Contender.Origin.UNKNOWN && holder.lease() != 0) + "}";
+    private static JsonFields holder(Contender holder) {
+        return contender(holder)
+                .with("since", Objects.toString(holder.since(), null))
+                .with("warning", holder.warning().orElse(null))
+                .with("revocable", holder.origin() == Contender.Origin.UNKNOWN && holder.lease() != 0);
     }
 
-    private static String fields(Contender contender) {
-        return "\"token\":" + quoted(Long.toString(contender.token()))
-                + ",\"lease\":" + quoted(Long.toHexString(contender.lease()))
-                + ",\"process\":" + optional(contender.process())
-                + ",\"reader\":" + contender.reader()
-                + ",\"value\":" + quoted(contender.value());
-    }
-
-    private static String optional(@Nullable Object value) {
-        return value == null ? "null" : quoted(value.toString());
+    private static JsonFields contender(Contender contender) {
+        return new JsonFields()
+                .with("token", Long.toString(contender.token()))
+                .with("lease", Long.toHexString(contender.lease()))
+                .with("process", contender.process())
+                .with("reader", contender.reader())
+                .with("value", contender.value());
     }
 }

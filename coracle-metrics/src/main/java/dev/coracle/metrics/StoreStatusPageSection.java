@@ -1,5 +1,6 @@
 package dev.coracle.metrics;
 
+import dev.coracle.internal.status.JsonFields;
 import dev.coracle.metrics.MonitoringEndpoints.Response;
 import dev.coracle.store.Store;
 import dev.coracle.store.StoreException;
@@ -29,7 +30,7 @@ final class StoreStatusPageSection implements StatusPageSection {
     }
 
     @Override
-    public String summary() {
+    public @Nullable JsonFields summary() {
         return StoreStatusJson.size(store.activity().status(), store.capacity().orElse(null));
     }
 
@@ -55,7 +56,8 @@ final class StoreStatusPageSection implements StatusPageSection {
     private CompletableFuture<Response> list(String prefix, String cursor) {
         return store.locks()
                 .list(prefix, cursor, LOCKS_PER_PAGE)
-                .thenApply(page -> new Response(200, "application/json", StoreStatusJson.locks(page)));
+                .thenApply(page -> new Response(
+                        200, "application/json", StoreStatusJson.locks(page).toString()));
     }
 
     private CompletableFuture<Response> free(String name, long token) {

@@ -98,14 +98,15 @@ class ClusterHealthTest {
     @Test
     void thePageGetsTheProgressOfTransfers() {
         assertThat(ClusterStatusJson.of(
-                        "default",
-                        2,
-                        false,
-                        List.of(report(1, "sends"), report(2, "ok")),
-                        new LoadAndEventHistory(),
-                        "null",
-                        null,
-                        null))
+                                "default",
+                                2,
+                                false,
+                                List.of(report(1, "sends"), report(2, "ok")),
+                                new LoadAndEventHistory(),
+                                null,
+                                null,
+                                null)
+                        .toString())
                 .contains("\"transfers\":[{\"receiver\":\"2\",\"sentBytes\":30,\"totalBytes\":80}]");
     }
 

@@ -29,8 +29,7 @@ public record BenchmarkSample(
     private static final double NANOS_PER_MICRO = 1e3;
 
     /** Computes a sample from the raw results of a measurement. */
-    static BenchmarkSample of(
-            double perSecond, Histogram latencies, long processorNanos, long failed, long unsent) {
+    static BenchmarkSample of(double perSecond, Histogram latencies, long processorNanos, long failed, long unsent) {
         return new BenchmarkSample(
                 latencies.getTotalCount(),
                 perSecond,

@@ -7,7 +7,7 @@ import dev.coracle.commands.RaftClientOptions;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.EntityReport;
 import dev.coracle.entities.MigrationReport;
-import dev.coracle.server.internal.base.TerminalOutputEscaper;
+import dev.coracle.node.text.TerminalText;
 import dev.coracle.server.internal.entities.EntityJsonView;
 import dev.coracle.server.internal.entities.EntityPrinter;
 import java.io.IOException;
@@ -101,7 +101,7 @@ public final class EntitiesCommand {
                 String text = String.valueOf(e.getMessage())
                         .replaceFirst("^addresses: ", "--at: ")
                         .replaceFirst("^limit: ", "--limit: ");
-                throw new ParameterException(spec.commandLine(), TerminalOutputEscaper.visible(text.codePoints()), e);
+                throw new ParameterException(spec.commandLine(), TerminalText.escape(text), e);
             } catch (CompletionException | RaftException e) {
                 return fail(String.valueOf(RaftException.of(e).getMessage()));
             } catch (IOException e) {
@@ -110,9 +110,7 @@ public final class EntitiesCommand {
         }
 
         void note(String text) {
-            spec.commandLine()
-                    .getErr()
-                    .println(spec.root().name() + ": " + TerminalOutputEscaper.visible(text.codePoints()));
+            spec.commandLine().getErr().println(spec.root().name() + ": " + TerminalText.escape(text));
         }
 
         int fail(String text) {
@@ -231,10 +229,8 @@ public final class EntitiesCommand {
         @Override
         int run(EntityAdmin admin, PrintWriter out) {
             List<String> names = admin.paused().join();
-            names.forEach(name -> out.println("paused: "
-                    + (name.equals(EntityAdmin.ALL_CLASSES)
-                            ? "all classes"
-                            : TerminalOutputEscaper.visible(name.codePoints()))));
+            names.forEach(name -> out.println(
+                    "paused: " + (name.equals(EntityAdmin.ALL_CLASSES) ? "all classes" : TerminalText.escape(name))));
             if (names.isEmpty()) {
                 out.println("Nothing is paused.");
             }
@@ -296,10 +292,8 @@ public final class EntitiesCommand {
                     })
                     .join();
             print(report, out);
-            report.failures()
-                    .forEach(text -> out.println("failed: " + TerminalOutputEscaper.visible(text.codePoints())));
-            report.neededDeclarations()
-                    .forEach(text -> out.println("still needed: " + TerminalOutputEscaper.visible(text.codePoints())));
+            report.failures().forEach(text -> out.println("failed: " + TerminalText.escape(text)));
+            report.neededDeclarations().forEach(text -> out.println("still needed: " + TerminalText.escape(text)));
             if (report.failed() > 0) {
                 return fail(
                         report.failed() + " values cannot be converted, and are unchanged. Deploy a version that can"

@@ -8,7 +8,7 @@ import dev.coracle.entities.EntityTransfer;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import dev.coracle.node.FileDisk;
-import dev.coracle.server.internal.base.TerminalOutputEscaper;
+import dev.coracle.node.text.TerminalText;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -63,7 +63,7 @@ abstract class EntitiesTransferCommand implements Callable<Integer> {
             return ExitCode.OK;
         } catch (IllegalArgumentException e) {
             String text = String.valueOf(e.getMessage()).replaceFirst("^addresses: ", "--at: ");
-            throw new ParameterException(spec.commandLine(), TerminalOutputEscaper.visible(text.codePoints()), e);
+            throw new ParameterException(spec.commandLine(), TerminalText.escape(text), e);
         } catch (IOException | RaftException e) {
             String cause = e instanceof NoSuchFileException
                     ? ": no such file or directory"
@@ -74,7 +74,7 @@ abstract class EntitiesTransferCommand implements Callable<Integer> {
     }
 
     void print(String text) {
-        spec.commandLine().getErr().println(TerminalOutputEscaper.visible(text.codePoints()));
+        spec.commandLine().getErr().println(TerminalText.escape(text));
         spec.commandLine().getErr().flush();
         printedNanos = System.nanoTime();
     }

@@ -1,10 +1,14 @@
 package dev.coracle.internal.inspect;
 
+import static dev.coracle.internal.status.JsonFields.unsigned;
+
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.LogFormat;
+import dev.coracle.internal.status.JsonFields;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.text.TerminalText;
 import dev.coracle.raft.ConfChangeCodec;
 import dev.coracle.raft.Describe;
 import dev.coracle.raft.Entry;
@@ -41,7 +45,7 @@ public record EntryPrinter(
                             : row(
                                     Long.toUnsignedString(entry.index()),
                                     entry.type().etcdName(),
-                                    StringEscaper.oneLine(data),
+                                    TerminalText.escape(data),
                                     Long.toUnsignedString(entry.term())));
         });
         out.flush();
@@ -52,9 +56,12 @@ public record EntryPrinter(
     }
 
     private static String json(Entry entry, String data) {
-        return "{\"index\":" + Long.toUnsignedString(entry.index()) + ",\"type\":\""
-                + entry.type().etcdName() + "\",\"term\":" + Long.toUnsignedString(entry.term()) + ",\"data\":"
-                + StringEscaper.quoted(data) + "}\n";
+        return new JsonFields()
+                        .with("index", unsigned(entry.index()))
+                        .with("type", entry.type().etcdName())
+                        .with("term", unsigned(entry.term()))
+                        .with("data", data)
+                + "\n";
     }
 
     private String text(Entry entry, @Nullable LogFormat logFormat) {

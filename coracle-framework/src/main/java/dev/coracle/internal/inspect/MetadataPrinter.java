@@ -1,5 +1,7 @@
 package dev.coracle.internal.inspect;
 
+import static dev.coracle.internal.status.JsonFields.unsigned;
+
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
@@ -7,10 +9,12 @@ import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.HostDirectoryReader;
 import dev.coracle.internal.state.SnapshotHeader;
+import dev.coracle.internal.status.JsonFields;
 import dev.coracle.internal.status.StatusJson;
 import dev.coracle.node.Disk;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.text.TerminalText;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.EntryId;
 import dev.coracle.raft.HardState;
@@ -105,7 +109,7 @@ public final class MetadataPrinter {
                     });
         }
         if (head.state != null) {
-            line(text, "Its state", StringEscaper.oneLine(head.state));
+            line(text, "Its state", TerminalText.escape(head.state));
         }
         line(text, "First index", Long.toString(contents.firstIndex()));
         line(text, "Last index", contents.lastIndex() + ", term " + Long.toUnsignedString(contents.lastTerm()));
@@ -125,27 +129,30 @@ public final class MetadataPrinter {
         HostDirectoryReader host = found.host();
         HardState state = contents.hardState();
         SnapshotMetadata snapshot = contents.snapshot();
-        String node = file == null
-                ? ""
-                : "\"node_id\":" + Long.toUnsignedString(file.id()) + ",\"cluster\":"
-                        + StringEscaper.quoted(file.clusterName()) + ",";
-        String kind = found.kind().equals(ApplicationKindCompatibility.NONE)
-                ? ""
-                : ",\"kind\":" + StringEscaper.quoted(found.kind());
-        String groups = host == null || found.group() != null
-                ? ""
-                : host.groups().stream()
-                        .map(StringEscaper::quoted)
-                        .collect(Collectors.joining(",", ",\"groups\":[", "]"));
-        return "{" + node + "\"hard_state\":{\"term\":" + Long.toUnsignedString(state.term()) + ",\"vote\":"
-                + Long.toUnsignedString(state.vote()) + ",\"commit\":" + state.commit() + "},\"conf_state\":"
-                + StatusJson.configuration(found.members(notes)) + ",\"snapshot\":{\"index\":"
-                + snapshot.index() + ",\"term\":" + Long.toUnsignedString(snapshot.term())
-                + (head.version == 0 ? "" : ",\"version\":" + head.version)
-                + (head.state == null ? "" : ",\"state\":" + StringEscaper.quoted(head.state)) + ",\"conf_state\":"
-                + StatusJson.configuration(snapshot.confState()) + "},\"first_index\":" + contents.firstIndex()
-                + ",\"last_index\":" + contents.lastIndex() + ",\"last_term\":"
-                + Long.toUnsignedString(contents.lastTerm()) + kind + groups + "}\n";
+        JsonFields json = new JsonFields();
+        if (file != null) {
+            json.with("node_id", unsigned(file.id())).with("cluster", file.clusterName());
+        }
+        JsonFields stored = new JsonFields().with("index", snapshot.index()).with("term", unsigned(snapshot.term()));
+        if (head.version != 0) {
+            stored.with("version", head.version);
+        }
+        if (head.state != null) {
+            stored.with("state", head.state);
+        }
+        json.with("hard_state", StatusJson.hardState(state.term(), state.vote(), state.commit()))
+                .with("conf_state", StatusJson.configuration(found.members(notes)))
+                .with("snapshot", stored.with("conf_state", StatusJson.configuration(snapshot.confState())))
+                .with("first_index", contents.firstIndex())
+                .with("last_index", contents.lastIndex())
+                .with("last_term", unsigned(contents.lastTerm()));
+        if (!found.kind().equals(ApplicationKindCompatibility.NONE)) {
+            json.with("kind", found.kind());
+        }
+        if (host != null && found.group() == null) {
+            json.with("groups", host.groups());
+        }
+        return json + "\n";
     }
 
     private static void line(StringBuilder text, String name, String value) {

@@ -84,8 +84,7 @@ public final class EntityClient<S> implements Entities<S> {
         StateField field = StateField.of(version.state.schema, path);
         Set<Long> comparable = comparableSchemas.computeIfAbsent(
                 path,
-                absent -> RecordBytecode.whyMayChange(schema.stateClass(), path)
-                                .isPresent()
+                absent -> RecordBytecode.whyMayChange(schema.stateClass(), path).isPresent()
                         ? Set.of()
                         : new CopyOnWriteArraySet<>(Set.of(version.state.schema.id)));
         return new FieldSelection<>(router, version.state, field, field.textOf(value), comparable, reads, timeout);

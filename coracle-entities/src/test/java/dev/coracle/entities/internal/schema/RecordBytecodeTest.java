@@ -85,8 +85,7 @@ class RecordBytecodeTest {
     void validationLeavesAFieldUnchangedAndOtherAssignmentsDoNot() throws IOException {
         assertThat(unchangedFields(Compact.class, classFile(Compact.class)))
                 .containsOnly("checked", "plain", "required");
-        assertThat(unchangedFields(Explicit.class, classFile(Explicit.class)))
-                .containsOnly("kept");
+        assertThat(unchangedFields(Explicit.class, classFile(Explicit.class))).containsOnly("kept");
     }
 
     @Test
@@ -95,17 +94,18 @@ class RecordBytecodeTest {
             assertThat(RecordBytecode.whyMayChange(State.class, prefix + "kept"))
                     .isEmpty();
             assertThat(RecordBytecode.whyMayChange(State.class, prefix + "first"))
-                    .get(STRING).contains("accessor of Explicit may change");
+                    .get(STRING)
+                    .contains("accessor of Explicit may change");
         }
         assertThat(RecordBytecode.whyMayChange(State.class, "replaced.kept"))
-                .get(STRING).contains("accessor of State may change");
+                .get(STRING)
+                .contains("accessor of State may change");
     }
 
     @Test
     void aCorruptClassFileCausesNoException() throws IOException {
         byte[] file = classFile(Compact.class);
-        assertThat(unchangedFields(Compact.class, Arrays.copyOf(file, 100)))
-                .isEmpty();
+        assertThat(unchangedFields(Compact.class, Arrays.copyOf(file, 100))).isEmpty();
         for (int seed = 0; seed < file.length; seed++) {
             byte[] corrupt = file.clone();
             corrupt[seed] = (byte) new Random(seed).nextInt();

@@ -9,7 +9,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.coracle.entities.EntityReport;
 import dev.coracle.entities.Page;
 import dev.coracle.entities.ParkedWork;
-import dev.coracle.server.internal.base.TerminalOutputEscaper;
+import dev.coracle.node.text.TerminalText;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
@@ -80,7 +80,7 @@ public record EntityPrinter(PrintWriter out, boolean isJson) {
     }
 
     private void line(String text) {
-        out.println(TerminalOutputEscaper.visible(text.codePoints()));
+        out.println(TerminalText.escape(text));
     }
 
     private static ObjectNode toJson(EntityReport entity) {

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.coracle.server.internal.base.TerminalOutputEscaper;
+import dev.coracle.node.text.TerminalText;
 import dev.coracle.store.Contender;
 import dev.coracle.store.LockState;
 import java.time.Duration;
@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.stream.Collectors;
 
 /** Formats locks as a table or as JSON. Their names and values come from clients, so control characters are escaped. */
 public final class LockReport {
@@ -72,7 +73,10 @@ public final class LockReport {
 
     /** Truncates a string for display, and escapes its control and invisible characters. */
     public static String text(String raw) {
-        String shown = TerminalOutputEscaper.visible(raw.codePoints().limit(MAX_CHARACTERS));
+        String shown = TerminalText.escape(raw.codePoints()
+                .limit(MAX_CHARACTERS)
+                .mapToObj(Character::toString)
+                .collect(Collectors.joining()));
         return raw.codePointCount(0, raw.length()) > MAX_CHARACTERS ? shown + "..." : shown;
     }
 
