@@ -40,7 +40,6 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Drives the shards of one host second by second. A simulated crash discards the batch and starts a new term. */
@@ -61,7 +60,6 @@ class HarmfulJobsTest {
     private final Run fatal = rule(account -> hasEnded = true);
     private final Run harmless = rule(new Book(1)::run);
     private double responding = 1;
-    private int level = 9;
     private long roomBytes = Long.MAX_VALUE;
     private int second;
     private final List<Batch> applied = new ArrayList<>();
@@ -69,7 +67,7 @@ class HarmfulJobsTest {
     private static List<InMemoryShard> newShards() {
         CrossShardPoisonJobTracker hostSuspects = new CrossShardPoisonJobTracker();
         return IntStream.range(0, 8)
-                .mapToObj(i -> ShardAccess.withSchemas(new InMemoryShard(TYPE, "accounts/" + i, hostSuspects), 9))
+                .mapToObj(i -> ShardAccess.withSchemas(new InMemoryShard(TYPE, "accounts/" + i, hostSuspects)))
                 .toList();
     }
 
@@ -96,11 +94,6 @@ class HarmfulJobsTest {
                     @Override
                     public double respondingPart() {
                         return responding;
-                    }
-
-                    @Override
-                    public int requiredLevel() {
-                        return level;
                     }
 
                     @Override
@@ -172,13 +165,12 @@ class HarmfulJobsTest {
             account.set(new Account(0));
             account.schedule("t", START.plusSeconds(due), job);
         });
-        send(shard, new ShardRequest.Call(key, EntitySchema.of(TYPE).requests().encode(call), 0, null, 0));
+        send(shard, new ShardRequest.Call(key, EntitySchema.of(TYPE).requests().encode(call), 0, null, 1));
     }
 
     @ParameterizedTest
-    @CsvSource({"true, 9", "false, 9", "true, 8", "false, 8"})
-    void aClassThatAlwaysCrashesIsPausedInAllShardsUntilItIsResumed(boolean areTimers, int requiredLevel) {
-        level = requiredLevel;
+    @ValueSource(booleans = {true, false})
+    void aClassThatAlwaysCrashesIsPausedInAllShardsUntilItIsResumed(boolean areTimers) {
         List<Command<Account, ?>> jobs = List.of(fatal, harmless, new Book(2));
         for (int i = 0; i < 120; i++) {
             schedule(shards.get(i % 8), "k" + i, 1 + i / 4, areTimers ? jobs.get(i % 3) : new Open(0));
@@ -196,7 +188,7 @@ class HarmfulJobsTest {
 
         fatal.deploy(new Book(3)::run);
         sendToAll(new ShardRequest.Resume("Run"));
-        runUntil(level == 9 ? 1005 : 1065);
+        runUntil(1005);
         assertThat(booked).hasSize(120);
         assertThat(warnings()).isEmpty();
         assertThat(parked()).isZero();
@@ -328,11 +320,9 @@ class HarmfulJobsTest {
     }
 
     @Test
-    void aPauseNeedsACommandClassAndLevel9() {
+    void aPauseNeedsACommandClass() {
         assertThat(send(first, new ShardRequest.Pause("Bookings")).problem().text())
                 .endsWith("[Book, Open, Pay, Run]");
-        level = 8;
-        assertThat(send(first, new ShardRequest.Pause("Book")).problem().text()).contains("require --level 9");
         assertThat(warnings()).isEmpty();
     }
 

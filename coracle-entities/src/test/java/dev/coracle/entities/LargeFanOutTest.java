@@ -57,7 +57,7 @@ class LargeFanOutTest {
 
     @Test
     void aLargeCommandWaitsForABatchOfItsOwn() {
-        InMemoryShard shard = ShardAccess.withSchemas(new InMemoryShard(TYPE, "firms/0"), 9);
+        InMemoryShard shard = ShardAccess.withSchemas(new InMemoryShard(TYPE, "firms/0"));
         assertThat(firstBatch(shard, 500, 2100).messages()).hasSize(500);
         Batch alone = firstBatch(shard, 2100);
         assertThat(alone.messages()).hasSize(2100);
@@ -71,7 +71,7 @@ class LargeFanOutTest {
             calls.add(new LocalCall(
                     new ShardRequest.Call("firm", command, 0, null, 1), DecidingStateMachine.Mode.SINGLE));
         }
-        return (Batch) shard.decide(ShardAccess.turn(calls, Instant.EPOCH, 9)).orElseThrow();
+        return (Batch) shard.decide(ShardAccess.turn(calls, Instant.EPOCH)).orElseThrow();
     }
 
     @Test

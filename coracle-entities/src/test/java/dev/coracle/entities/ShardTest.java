@@ -23,6 +23,7 @@ import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.ParkedJobId;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import dev.coracle.entities.internal.format.ShardMetadata;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
@@ -32,6 +33,7 @@ import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.EntityValueCodec;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.internal.shard.ShardAccess;
+import dev.coracle.entities.internal.shard.UntaggedValues;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -44,6 +46,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Queue;
 import java.util.function.BiPredicate;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -54,8 +57,8 @@ class ShardTest {
     private final Queue<TestShardBatchContext.LocalCall> calls = new ArrayDeque<>();
     private final RecordingEffects<ShardRequest> log = new RecordingEffects<>(Instant.EPOCH);
     private final List<Batch> batches = new ArrayList<>();
-    private int level = 9;
-    private InMemoryShard shard = ShardAccess.withSchemas(new InMemoryShard(TYPE, "accounts/0"), level);
+    private boolean storesUntagged;
+    private InMemoryShard shard = ShardAccess.withSchemas(new InMemoryShard(TYPE, "accounts/0"));
     private Instant now = Instant.ofEpochSecond(1_000_000);
 
     private static byte[] bytes(Object request) {
@@ -69,7 +72,25 @@ class ShardTest {
     }
 
     private TestShardBatchContext.LocalCall call(Command<Account, ?> command) {
-        return queue(new ShardRequest.Call("ann", bytes(command), 0, null, 0));
+        return queue(withSchema(new ShardRequest.Call("ann", bytes(command), 0, null, 0)));
+    }
+
+    /** Returns the request of a client below level 9 as a current client sends it. */
+    private static ShardRequest withSchema(ShardRequest request) {
+        var version = EntitySchema.of(TYPE).version();
+        ToLongFunction<byte[]> result = bytes ->
+                version.classNamed(new SchemaTaggedValue(bytes).className()).result().schema.id;
+        if (request instanceof ShardRequest.Call call) {
+            return new ShardRequest.Call(
+                    call.key(), call.command(), 0, call.requestKey(), result.applyAsLong(call.command()));
+        } else if (request instanceof ShardRequest.Ask ask) {
+            return new ShardRequest.Ask(ask.key(), ask.query(), 0, result.applyAsLong(ask.query()));
+        } else if (request instanceof ShardRequest.ListStates list) {
+            return new ShardRequest.ListStates(list.after(), list.limit(), 0, version.state.schema.id);
+        }
+        return request instanceof ShardRequest.Find find
+                ? new ShardRequest.Find(find.key(), 0, version.state.schema.id)
+                : request;
     }
 
     private void receive(byte[] command) {
@@ -77,7 +98,8 @@ class ShardTest {
     }
 
     private Batch decide() {
-        return (Batch) shard.decide(ShardAccess.turn(calls, now, level)).orElse(null);
+        Batch batch = (Batch) shard.decide(ShardAccess.turn(calls, now)).orElse(null);
+        return storesUntagged && batch != null ? UntaggedValues.of(batch) : batch;
     }
 
     private void settle() {
@@ -109,7 +131,8 @@ class ShardTest {
         Batch first = decide();
         call(new Open(2));
         Batch rival = decide();
-        assertThat(shard.query(new ShardRequest.Find("ann", 0, 0)).value()).isEmpty();
+        assertThat(shard.query(withSchema(new ShardRequest.Find("ann", 0, 0))).value())
+                .isEmpty();
         shard.apply(first, log);
         assertThatThrownBy(() -> shard.apply(rival, log)).isInstanceOf(CommandRefusedException.class);
         call(new Open(3));
@@ -149,7 +172,7 @@ class ShardTest {
 
     @Test
     void aDeletedEntityLeavesNoRowAndRunsNoTimer() {
-        queue(new ShardRequest.Call("ann", bytes(new Open(0)), 0, "key", 0));
+        queue(new ShardRequest.Call("ann", bytes(new Open(0)), 0, "key", 1));
         call(rule(account -> {
             account.schedule("bad", now, broken());
             for (int i = 0; i < 700; i++) {
@@ -225,13 +248,28 @@ class ShardTest {
         RaftException failure = call.outcome().orElseThrow().problem().exception();
         assertThat(failure.certainty()).isEqualTo(RaftException.Certainty.RETRY);
         assertThat(failure).hasMessageContaining("cannot decode the state for \"ann\"");
-        ShardResponse found = shard.query(new ShardRequest.Find("ann", 0, 0));
+        ShardResponse found = shard.query(withSchema(new ShardRequest.Find("ann", 0, 0)));
         assertThat(found.value()).isEqualTo(later);
         assertThat(EntitySchema.of(TYPE).states().read(later, found)).isEqualTo(new Account(5));
         var newer = Codec.ofType(Later[].class);
         assertThat(Codec.ofType(Account[].class)
                         .decodeResult(newer.encode(new Later[] {new Later(1, "a"), new Later(2, "b")}), newer.shape()))
                 .isEqualTo(new Account[] {new Account(1), new Account(2)});
+    }
+
+    @Test
+    void aClientBelowLevel9IsRefusedBeforeItsCommandRuns() {
+        call(new Open(5));
+        settle();
+        batches.clear();
+        assertThat(requests())
+                .filteredOn(ShardRequest.Versioned.class::isInstance)
+                .hasSize(4)
+                .allSatisfy(request -> assertThat(serve(request).problem().exception())
+                        .hasMessageContaining("upgrade the client")
+                        .returns(RaftException.Certainty.NOT_DONE, RaftException::certainty));
+        assertThat(batches)
+                .allMatch(batch -> batch.writes().isEmpty() && batch.messages().isEmpty());
     }
 
     @Test
@@ -275,8 +313,8 @@ class ShardTest {
     /** The batches have a mark, and every kind of row. Released bytes must stay readable: add a file instead of changing this one. */
     @Test
     void theFormatsAreThoseOfTheFixture() throws IOException {
-        level = 8;
-        shard = ShardAccess.withSchemas(new InMemoryShard(TYPE, "accounts/0"), level);
+        storesUntagged = true;
+        List<String> fixture = Files.readAllLines(Path.of("src/test/resources/formats-1.txt"));
         receive(bytes(new Book(1)));
         receive(bytes(new Open(9)));
         settle();
@@ -290,10 +328,16 @@ class ShardTest {
                         requests().stream(), Stream.of(new ShardRequest.Call("eve", bytes(new Book(1)), 7, "key", 0)))
                 .toList()) {
             lines.add("request " + hex.formatHex(ShardRequest.CODEC.encode(request)));
-            ShardResponse answer = serve(request);
+            ShardResponse answer = serve(withSchema(request));
             // The report of a command that cannot be decoded has a line number.
             if (!(request instanceof ShardRequest.Inspect || request instanceof ShardRequest.ListParked)) {
-                lines.add("answer " + hex.formatHex(ShardResponse.CODEC.encode(answer)));
+                // Only a caller below level 9 was sent the schema of a result.
+                byte[] shape = ShardResponse.CODEC
+                        .decode(hex.parseHex(fixture.get(lines.size()).substring("answer ".length())))
+                        .shape();
+                lines.add("answer "
+                        + hex.formatHex(ShardResponse.CODEC.encode(
+                                new ShardResponse(answer.value(), answer.problem(), shape))));
             }
         }
         serve(new ShardRequest.Unpark(
@@ -304,7 +348,6 @@ class ShardTest {
                         .orElseThrow()),
                 true));
         // The report's schema may gain fields, so keep the one in the fixture.
-        List<String> fixture = Files.readAllLines(Path.of("src/test/resources/formats-1.txt"));
         byte[] shape = ShardResponse.CODEC
                 .decode(hex.parseHex(fixture.get(lines.size()).substring("report ".length())))
                 .shape();
@@ -333,7 +376,7 @@ class ShardTest {
         settle();
         Mutations mutations = new Mutations("requests", 1);
         for (ShardRequest request : Stream.of(
-                        requests(),
+                        requests().stream().map(ShardTest::withSchema).toList(),
                         batches,
                         List.of(
                                 new ShardRequest.Pause("Book"),

@@ -1,6 +1,7 @@
 package dev.coracle.effects;
 
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,6 +59,14 @@ public interface SchemaRecordingStateMachine {
         default List<Topic<?>> topics() {
             return List.of();
         }
+
+        /**
+         * Returns the names of the topics whose records would misread the events that this host stored below level 10,
+         * without a schema.
+         */
+        default Set<String> topicsChangedSinceUpgrade() {
+            return Set.of();
+        }
     }
 
     /**
@@ -85,10 +94,8 @@ public interface SchemaRecordingStateMachine {
      * Checks that the application's classes are compatible with the schemas in the replicated state. Returns the reason
      * why this replica cannot act as leader, or the empty string if it can. After a start, the host does not become
      * ready while one of its replicas has such a problem. Called only when the replica has caught up, from any thread.
-     *
-     * @param requiredLevel the data format version that the cluster requires
      */
-    String schemaProblem(int requiredLevel);
+    String schemaProblem();
 
     /**
      * Returns whether this state machine can serve queries. The result is false until the schemas of the application's

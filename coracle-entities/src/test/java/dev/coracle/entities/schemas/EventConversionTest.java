@@ -42,15 +42,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 class EventConversionTest {
     private final RedeployableShard shard = new RedeployableShard();
 
-    private String tryDeploy(EntityType<?> type, int level) {
-        shard.level = level;
+    private String tryDeploy(EntityType<?> type) {
         shard.directory = new RedeployableShard.Directory();
         shard.directory.topics = List.of(topic(type.stateClass()), listTopic(type.stateClass()));
         return shard.tryDeploy(type);
     }
 
-    private <S> EntityRef<S> deploy(EntityType<S> type, int level) {
-        assertThat(tryDeploy(type, level)).isEmpty();
+    private <S> EntityRef<S> deploy(EntityType<S> type) {
+        assertThat(tryDeploy(type)).isEmpty();
         return shard.caller(type).of("a");
     }
 
@@ -62,17 +61,17 @@ class EventConversionTest {
     }
 
     private void emitEurosAndCents() {
-        deploy(Euros.BARE, 10).call(new Euros.Put(new Euros.Account(5))).join();
-        deploy(Cents.TYPE, 10).call(new Cents.Put(new Cents.Account(7))).join();
+        deploy(Euros.BARE).call(new Euros.Put(new Euros.Account(5))).join();
+        deploy(Cents.TYPE).call(new Cents.Put(new Cents.Account(7))).join();
     }
 
     @Test
     void eventsAreConvertedAndWaitWhileTheirFunctionIsMissing() {
         emitEurosAndCents();
         shard.admin().migrate(progress -> {}).join();
-        deploy(Cents.BARE, 10);
+        deploy(Cents.BARE);
         assertThatThrownBy(() -> published(topic(Cents.Account.class))).hasMessageContaining("was deleted");
-        deploy(Cents.TYPE, 10);
+        deploy(Cents.TYPE);
         assertThat(published(topic(Cents.Account.class))).containsExactly(new Cents.Account(500), new Cents.Account(7));
         assertThat(published(listTopic(Cents.Account.class)))
                 .containsExactly(List.of(new Cents.Account(500)), List.of(new Cents.Account(7)));
@@ -86,7 +85,7 @@ class EventConversionTest {
         shard.directory.topics = List.of(topic(Before.class));
         shard.deploy(Named.BARE);
         byte[] event = topic(Before.class).codec().encode(new Before(new Fee(5), new Fee(3)));
-        shard.level = 10;
+        shard.lowerEventsToLevel9();
         shard.deploy(Named.BARE);
         var type = Named.BARE.migrate(Fee.class, Money.class, old -> new Money(old.amount() * 100));
         shard.directory.topics = List.of(topic(Between.class));
@@ -100,52 +99,54 @@ class EventConversionTest {
 
     @Test
     void anEventIsConvertedAlthoughItsLeaderHadNoPublisher() {
-        shard.level = 10;
         shard.deploy(Euros.BARE)
                 .of("a")
                 .call(new Euros.Put(new Euros.Account(5)))
                 .join();
-        deploy(Cents.TYPE, 10);
+        deploy(Cents.TYPE);
         assertThat(published(topic(Cents.Account.class))).containsExactly(new Cents.Account(500));
     }
 
     @Test
-    void aNewFunctionForEventsWaitsForLevel10() {
-        deploy(Euros.BARE, 9).call(new Euros.Put(new Euros.Account(5))).join();
-        assertThat(tryDeploy(Cents.TYPE, 9)).contains("require --level 10");
-        deploy(Euros.BARE, 10);
-        deploy(Cents.TYPE, 10);
+    void aNewFunctionForEventsNeedsOneStartWithTheRecordsThatWroteThem() {
+        deploy(Euros.BARE).call(new Euros.Put(new Euros.Account(5))).join();
+        shard.forgetEventSchemas();
+        shard.directory.topics = List.of(topic(Cents.Account.class));
+        assertThat(shard.tryDeploy(Cents.TYPE)).contains("does not start", "Start once with the records");
+        deploy(Euros.BARE);
+        deploy(Cents.TYPE);
         assertThat(published(topic(Cents.Account.class))).containsExactly(new Cents.Account(500));
     }
 
     @Test
-    void aFunctionForARecordThatOnlyEventsHaveWaitsForLevel10() {
+    void aFunctionForARecordThatOnlyEventsHaveNeedsThatStartToo() {
         var converting = Named.BARE.migrate(
                 Euros.Account.class, Cents.Account.class, old -> new Cents.Account(old.euros() * 100));
         shard.directory.topics = List.of(topic(Euros.Account.class));
         shard.deploy(Named.BARE);
+        shard.forgetEventSchemas();
         shard.directory.topics = List.of(topic(Cents.Account.class));
-        assertThat(shard.tryDeploy(converting)).contains("require --level 10");
+        assertThat(shard.tryDeploy(converting)).contains("does not start", "Start once with the records");
     }
 
     @Test
     void anAssumedRenameIsNotRedirectedToAnotherField() {
-        deploy(Euros.BARE, 10).call(new Euros.Put(new Euros.Account(5))).join();
-        deploy(Wide.BARE, 10);
+        deploy(Euros.BARE).call(new Euros.Put(new Euros.Account(5))).join();
+        deploy(Wide.BARE);
         shard.admin().migrate(progress -> {}).join();
-        deploy(Cents.BARE.droppedField(Cents.Account.class, "amount"), 10);
+        deploy(Cents.BARE.droppedField(Cents.Account.class, "amount"));
         assertThatThrownBy(() -> published(topic(Cents.Account.class)))
                 .hasMessageContaining("Account.euros would be read as cents");
     }
 
     @Test
     void aReusedNameDoesNotTakeAnOldEventsField() {
-        deploy(Named.BARE, 10).call(new Named.Put(new Named.Account("Ann", 5))).join();
-        deploy(Cents.BARE.droppedField(Cents.Account.class, "name"), 10);
+        deploy(Named.BARE).call(new Named.Put(new Named.Account("Ann", 5))).join();
+        deploy(Cents.BARE.droppedField(Cents.Account.class, "name"));
         shard.admin().migrate(progress -> {}).join();
-        deploy(Reordered.BARE.renamedField(Reordered.Account.class, "name", "holder"), 10);
+        deploy(Reordered.BARE.renamedField(Reordered.Account.class, "name", "holder"));
         assertThatThrownBy(() -> published(topic(Reordered.Account.class))).hasMessageContaining("dropped it");
-        deploy(Reordered.BARE.droppedField(Reordered.Account.class, "name"), 10);
+        deploy(Reordered.BARE.droppedField(Reordered.Account.class, "name"));
         assertThat(published(topic(Reordered.Account.class))).containsExactly(new Reordered.Account(5, null));
     }
 
@@ -154,9 +155,9 @@ class EventConversionTest {
         emitEurosAndCents();
         shard.admin().migrate(progress -> {}).join();
         shard.removeNotes("layout");
-        deploy(Euros.BARE.migrate(Cents.Account.class, old -> new Euros.Account(old.cents())), 10);
+        deploy(Euros.BARE.migrate(Cents.Account.class, old -> new Euros.Account(old.cents())));
         shard.admin().migrate(progress -> {}).join();
-        EntityRef<Euros.Account> account = deploy(Euros.BARE, 10);
+        EntityRef<Euros.Account> account = deploy(Euros.BARE);
         shard.events.subList(1, shard.events.size()).clear();
         assertThatThrownBy(() -> published(topic(Euros.Account.class))).hasMessageContaining("was deleted");
         shard.events.clear();
@@ -166,20 +167,20 @@ class EventConversionTest {
 
     @Test
     void theSchemaOfEventsIsKnownBeforeLevel10() {
-        deploy(Named.BARE, 9).call(new Named.Put(new Named.Account("Ann", 5))).join();
-        deploy(Held.BARE, 9);
+        deploy(Named.BARE).call(new Named.Put(new Named.Account("Ann", 5))).join();
+        shard.lowerEventsToLevel9();
+        deploy(Held.BARE);
         var reordered = Reordered.BARE.renamedField(Reordered.Account.class, "name", "holder");
-        assertThat(tryDeploy(reordered, 9)).contains("require --level 10");
-        deploy(reordered, 10);
+        deploy(reordered);
         assertThat(published(topic(Reordered.Account.class))).containsExactly(new Reordered.Account(5, "Ann"));
     }
 
     @Test
-    void belowLevel10AFieldCanBeAppendedAndRolledBack() {
-        deploy(Wide.BARE, 9).call(new Wide.Put(new Wide.Account(5))).join();
-        deploy(Limited.BARE, 9).call(new Limited.Put(new Limited.Account(7, 1))).join();
-        deploy(Wide.BARE, 9);
-        deploy(Limited.BARE, 10);
+    void aFieldCanBeAppendedAndRolledBack() {
+        deploy(Wide.BARE).call(new Wide.Put(new Wide.Account(5))).join();
+        deploy(Limited.BARE).call(new Limited.Put(new Limited.Account(7, 1))).join();
+        deploy(Wide.BARE);
+        deploy(Limited.BARE);
         assertThat(published(topic(Limited.Account.class)))
                 .containsExactly(new Limited.Account(5, 0), new Limited.Account(7, 1));
     }
@@ -202,10 +203,11 @@ class EventConversionTest {
                 .of("a")
                 .call(new Held.Put(new Held.Account("Ann", 5)))
                 .join();
-        deploy(Reordered.BARE, 10);
+        shard.forgetEventSchemas();
+        deploy(Reordered.BARE);
         assertThatThrownBy(() -> published(topic(Reordered.Account.class))).hasMessageContaining("without a schema");
-        deploy(Held.BARE, 10);
-        deploy(Reordered.BARE, 10);
+        deploy(Held.BARE);
+        deploy(Reordered.BARE);
         assertThat(published(topic(Reordered.Account.class))).containsExactly(new Reordered.Account(5, "Ann"));
     }
 
@@ -215,9 +217,10 @@ class EventConversionTest {
                 .of("a")
                 .call(new Euros.Put(new Euros.Account(5)))
                 .join();
-        deploy(Cents.TYPE, 10);
+        shard.forgetEventSchemas();
+        deploy(Cents.TYPE);
         assertThatThrownBy(() -> published(topic(Cents.Account.class))).hasMessageContaining("without a schema");
-        deploy(Euros.BARE, 10);
+        deploy(Euros.BARE);
         assertThat(published(topic(Euros.Account.class))).containsExactly(new Euros.Account(5));
     }
 
@@ -225,33 +228,32 @@ class EventConversionTest {
     @ValueSource(booleans = {false, true})
     void anEventWithoutASchemaIsNotReadAsALaterRevision(boolean startsWithoutPublishers) {
         shard.deploy(Wide.BARE).of("a").call(new Wide.Put(new Wide.Account(5))).join();
-        shard.level = 10;
+        shard.forgetEventSchemas();
         if (startsWithoutPublishers) {
+            shard.directory = new RedeployableShard.Directory();
             shard.deploy(Second.TYPE);
         }
-        deploy(Second.TYPE, 10).call(new Second.Put(new Second.Account(7))).join();
+        deploy(Second.TYPE).call(new Second.Put(new Second.Account(7))).join();
         assertThatThrownBy(() -> published(topic(Second.Account.class))).hasMessageContaining("without a schema");
-        deploy(Wide.BARE, 10);
-        deploy(Second.TYPE, 10);
+        deploy(Wide.BARE);
+        deploy(Second.TYPE);
         assertThat(published(topic(Second.Account.class)))
                 .containsExactly(new Second.Account(500), new Second.Account(7));
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {9, 10})
-    void anEventKeepsItsRevisionAlthoughItsLeaderHadNoPublisher(int laterLevel) {
+    @Test
+    void anEventKeepsItsRevisionAlthoughItsLeaderHadNoPublisher() {
         shard.deploy(Second.TYPE)
                 .of("a")
                 .call(new Second.Put(new Second.Account(7)))
                 .join();
-        deploy(Second.TYPE, laterLevel);
+        deploy(Second.TYPE);
         assertThat(published(topic(Second.Account.class))).containsExactly(new Second.Account(7));
     }
 
     @Test
     void aWaitingEventIsPublishedOnceItsForgottenFunctionIsDeployed() {
         var bare = EntityType.of("accounts", Long.class, EmitOld.class);
-        shard.level = 10;
         shard.directory.topics = List.of(topic(Wide.Account.class));
         shard.deploy(bare).of("a").call(new EmitOld.Emit()).join();
         shard.directory.topics = List.of(topic(Second.Account.class));
@@ -266,7 +268,7 @@ class EventConversionTest {
     @Test
     void anEventWaitsIfASecondFunctionRepeatsTheFirstOnesRevision() {
         var first = Second.BARE.migrate(Small.Account.class, old -> new Second.Account(old.amount() * 100L));
-        deploy(first, 10).call(new Second.Put(new Second.Account(600))).join();
+        deploy(first).call(new Second.Put(new Second.Account(600))).join();
         shard.directory.topics = List.of(topic(Second.Account.class));
         shard.directory.isAccepted = true;
         shard.deploy(first.migrate(Wide.Account.class, old -> new Second.Account(old.amount() * 10))
@@ -276,7 +278,6 @@ class EventConversionTest {
 
     /** Deploys a type whose stored values do not contain the event's record. */
     private String tryDeployWithEvent(EntityType<?> type, Class<?> event) {
-        shard.level = 10;
         shard.directory.topics = List.of(Topic.of("paid", Codec.records(event)));
         return shard.tryDeploy(type);
     }
@@ -335,9 +336,9 @@ class EventConversionTest {
 
     @Test
     void anUndeclaredRenameAndCustomCodecsKeepPublishing() {
-        deploy(Named.BARE, 9).call(new Named.Put(new Named.Account("Ann", 5))).join();
-        deploy(Named.BARE, 10);
-        deploy(Held.BARE, 10).call(new Held.Put(new Held.Account("Bob", 7))).join();
+        deploy(Named.BARE).call(new Named.Put(new Named.Account("Ann", 5))).join();
+        deploy(Named.BARE);
+        deploy(Held.BARE).call(new Held.Put(new Held.Account("Bob", 7))).join();
         Codec<Held.Account> records = Codec.records(Held.Account.class);
         for (Codec<Held.Account> codec : List.of(records, Codec.<Held.Account>of(records::encode, records::decode))) {
             assertThat(published(Topic.of("single", codec)))

@@ -10,7 +10,6 @@ import dev.coracle.entities.Entity;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.internal.client.EntityClient;
 import dev.coracle.entities.internal.client.EntityShardRouter;
-import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.FieldIndex;
 import dev.coracle.entities.internal.format.FieldSearch;
 import dev.coracle.entities.internal.format.RowKeys;
@@ -126,8 +125,7 @@ class FieldIndexTest implements EntityShardRouter.Shard {
         return shard.call(request, mode, timeout, reader);
     }
 
-    private void fill(int level, EntityType<Stored> type) {
-        shard.level = level;
+    private void fill(EntityType<Stored> type) {
         Entities<Stored> orders = shard.deploy(type);
         for (int i = 0; i < 600; i++) {
             orders.of("k" + i)
@@ -154,7 +152,7 @@ class FieldIndexTest implements EntityShardRouter.Shard {
 
     @Test
     void aSearchFindsTheValuesThatANewConstructorHasChanged() {
-        fill(10, Orders.type(1).index("amount").index("status"));
+        fill(Orders.type(1).index("amount").index("status"));
         assertThat(usesIndex(Negative.TYPE, "amount", -99))
                 .as("with the old leader")
                 .isFalse();
@@ -166,14 +164,10 @@ class FieldIndexTest implements EntityShardRouter.Shard {
     }
 
     @Test
-    void anIndexNeedsLevel10AndTaggedValues() {
+    void anIndexNeedsTaggedValues() {
+        fill(Orders.type(1));
+        shard.forgetTags();
         EntityType<Stored> type = Orders.type(1).index("amount");
-        fill(8, type);
-        assertThat(usesIndex(type, "amount", 99)).isFalse();
-        assertThat(indexRows()).isZero();
-        assertThat(shard.machine.warnings()).singleElement().asString().contains("require --level 10");
-
-        shard.level = 10;
         shard.deploy(type);
         assertThat(usesIndex(type, "amount", 99)).isFalse();
         shard.admin().migrate(progress -> {}).join();
@@ -182,12 +176,17 @@ class FieldIndexTest implements EntityShardRouter.Shard {
 
     @Test
     void theStatusShowsTheProgressOfABuild() {
-        fill(9, Orders.type(1).index("amount"));
-        Batch step = (Batch) shard.machine
-                .decide(ShardAccess.turn(new ArrayDeque<>(), Instant.EPOCH, 10))
-                .orElseThrow();
-        shard.level = 10;
-        shard.machine.apply(step, shard.log);
+        fill(Orders.type(1));
+        shard.isPaused = true;
+        shard.deploy(Orders.type(1).index("amount"));
+        while (!shard.machine.warnings().toString().contains("256")) {
+            shard.machine.apply(
+                    shard.machine
+                            .decide(ShardAccess.turn(new ArrayDeque<>(), Instant.EPOCH))
+                            .orElseThrow(),
+                    shard.log);
+        }
+        shard.isPaused = false;
 
         assertThat(shard.machine.warnings()).singleElement().asString().contains("being built (256 entities so far)");
         assertThat(usesIndex(Orders.type(1), "amount", 99)).isFalse();
@@ -203,7 +202,7 @@ class FieldIndexTest implements EntityShardRouter.Shard {
 
     @Test
     void anOrdinaryDeploymentKeepsTheIndexForCallersOfBothReleases() {
-        fill(10, Orders.type(1).index("amount"));
+        fill(Orders.type(1).index("amount"));
         long basis = shard.machine.state().head().basis();
         shard.deploy(Orders.type(2).index("amount"));
 
@@ -216,7 +215,7 @@ class FieldIndexTest implements EntityShardRouter.Shard {
 
     @Test
     void aFunctionForANestedRecordKeepsTheIndexesOfOtherFields() {
-        fill(10, Orders.type(1).index("amount").index("customer.id"));
+        fill(Orders.type(1).index("amount").index("customer.id"));
         shard.caller(Orders.type(1))
                 .of("k99")
                 .call(Orders.put(1, new Data(Status.PAYING, Optional.of(new Customer("7")), 99, 0)))
@@ -229,7 +228,7 @@ class FieldIndexTest implements EntityShardRouter.Shard {
 
     @Test
     void changesAndDeletionsLeaveNoIndexRowsBehind() {
-        fill(10, Orders.type(1).index("amount"));
+        fill(Orders.type(1).index("amount"));
         Entities<Stored> orders = shard.caller(Orders.type(1));
         orders.of("k1").call(Orders.put(1, null)).join();
         orders.of("k2").call(Orders.put(1, Data.of(Status.PAYING, -1))).join();
@@ -242,7 +241,7 @@ class FieldIndexTest implements EntityShardRouter.Shard {
 
     @Test
     void convertedValuesAreScannedUntilTheyAreMigrated() {
-        fill(10, Orders.type(1).index("amount"));
+        fill(Orders.type(1).index("amount"));
         shard.deploy(Orders.type(2).index("amount"));
         shard.deploy(Orders.type(3).index("amount"));
         assertThat(usesIndex(Orders.type(3), "amount", 9900)).isFalse();
@@ -257,7 +256,7 @@ class FieldIndexTest implements EntityShardRouter.Shard {
 
     @Test
     void theHistoryOverrulesACallerThatMissesAConversion() {
-        fill(10, Orders.type(1).index("amount"));
+        fill(Orders.type(1).index("amount"));
         shard.deploy(Orders.type(3).index("amount"));
         List<Long> ids = Stream.of(1, 3)
                 .map(release -> EntitySchema.of(Orders.type(release)).version().state.schema.id)
@@ -273,7 +272,7 @@ class FieldIndexTest implements EntityShardRouter.Shard {
 
     @Test
     void anOverriddenSchemaCheckHidesNoEntityFromAnIndex() {
-        fill(10, Orders.type(1));
+        fill(Orders.type(1));
         shard.caller(Orders.type(1))
                 .of("k99")
                 .call(Orders.put(1, Data.of(Status.PAYING, 99)))
@@ -294,7 +293,7 @@ class FieldIndexTest implements EntityShardRouter.Shard {
 
     @Test
     void aCallerFromBeforeADeletedFunctionIsRefusedAsByList() {
-        fill(10, Orders.type(1));
+        fill(Orders.type(1));
         for (EntityType<?> type : List.of(Orders.type(2), Cents.TYPE, Cents.WITHOUT_FUNCTION)) {
             shard.deploy(type.index("amount"));
             shard.admin().migrate(progress -> {}).join();
@@ -311,7 +310,7 @@ class FieldIndexTest implements EntityShardRouter.Shard {
 
     @Test
     void renamedFieldsAndConstantsAreFoundUnderBothNames() {
-        fill(10, Orders.type(1).index("status"));
+        fill(Orders.type(1).index("status"));
         shard.deploy(Renamed.TYPE.index("status").index("price"));
         for (boolean isMigrated : List.of(false, true)) {
             assertThat(usesIndex(Renamed.TYPE, "status", Renamed.Status.BAKING)).isEqualTo(isMigrated);

@@ -247,7 +247,6 @@ class FunctionInputsTest {
     void aDeployedFunctionIsNotAppliedToAnotherClassInAnEvent() {
         record Before(Fee fee) {}
         record After(Second.Account fee) {}
-        shard.level = 10;
         shard.directory.topics = List.of(AccountVersions.topic(Before.class));
         shard.deploy(Second.TYPE);
         shard.directory.topics = List.of(AccountVersions.topic(After.class));

@@ -57,6 +57,7 @@ final class HistoryRun {
     private Copy copy;
     private int reads;
     private boolean usesSchemaFile;
+    private boolean hasPublishers;
 
     /** The oldest release whose values may still be stored. */
     private int oldest;
@@ -76,8 +77,8 @@ final class HistoryRun {
         model = new HistoryModel(random, revisedFrom);
         style = pick(List.of(Style.values()), random);
         usesSchemaFile = seed % 4 == 0;
-        shard.level = 9 + random.nextInt(2);
-        trace.add("seed " + seed + ", " + style + ", level " + shard.level + ", revisions from " + revisedFrom);
+        hasPublishers = random.nextInt(2) == 1;
+        trace.add("seed " + seed + ", " + style + ", publishers " + hasPublishers + ", revisions from " + revisedFrom);
     }
 
     void run() throws IOException {
@@ -213,7 +214,7 @@ final class HistoryRun {
                 continue;
             }
             require(!usesSchemaFile || !passesBuild(inexact), "checkSchema accepts an inexact copy");
-            shard.directory.topics = shard.level > 9 ? List.of(inexact.topic) : List.of();
+            shard.directory.topics = hasPublishers ? List.of(inexact.topic) : List.of();
             require(!shard.tryDeploy(inexact.type).isEmpty(), "a host accepts an inexact copy");
         }
     }
@@ -273,7 +274,7 @@ final class HistoryRun {
         if (random.nextInt(4) == 0) {
             target.directory = new RedeployableShard.Directory();
         }
-        target.directory.topics = target.level > 9 ? List.of(release.topic) : List.of();
+        target.directory.topics = hasPublishers ? List.of(release.topic) : List.of();
         return target.tryDeploy(release.type);
     }
 
@@ -286,7 +287,7 @@ final class HistoryRun {
                 .join();
         states.put(key, value);
         results.put(key, value);
-        if (shard.level > 9) {
+        if (hasPublishers) {
             events.add(
                     new Event(value, shard.events.get(shard.events.size() - 1).event()));
         }

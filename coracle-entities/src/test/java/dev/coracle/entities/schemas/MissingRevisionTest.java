@@ -167,8 +167,8 @@ class MissingRevisionTest {
 
     @Test
     void aSkippedFunctionIsRefusedBeforeValuesHaveTags() {
-        shard.level = 8;
         storeOffer();
+        shard.forgetTags();
         assertThat(shard.tryDeploy(Offers.BARE.migrate(Plain.class, old -> OFFER)))
                 .contains("does not start", "has no revision");
     }
@@ -238,11 +238,9 @@ class MissingRevisionTest {
 
     @Test
     void aDeployedFunctionCountsAsNewUntilValuesHaveTags() {
-        shard.level = 8;
         shard.deploy(Unified.type());
-        shard.deploy(Unified.type());
+        shard.forgetTags();
         assertThat(shard.tryDeploy(Unified.type().tables(LATER))).contains("does not start", "has no revision");
-        shard.level = 9;
         shard.deploy(Unified.type());
         assertThat(shard.tryDeploy(Unified.type().tables(LATER))).isEmpty();
     }

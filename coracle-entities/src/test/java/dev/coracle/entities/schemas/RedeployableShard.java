@@ -15,17 +15,22 @@ import dev.coracle.entities.internal.client.EntityImporter;
 import dev.coracle.entities.internal.client.EntityShardRouter;
 import dev.coracle.entities.internal.client.ExportImportRequestSender;
 import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.EventSchemaHistory;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.SchemaHistory;
+import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.local.TestShardBatchContext.LocalCall;
 import dev.coracle.entities.internal.rows.RowStore;
 import dev.coracle.entities.internal.schema.EntitySchema;
+import dev.coracle.entities.internal.schema.RecordedSchemas;
+import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import dev.coracle.entities.internal.services.UnitTestShardEnvironment;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.internal.shard.ShardAccess;
+import dev.coracle.entities.internal.shard.UntaggedValues;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -34,7 +39,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -94,11 +101,17 @@ final class RedeployableShard implements EntityShardRouter.Shard {
     final ServiceAndTaskHandlerRegistry services = new ServiceAndTaskHandlerRegistry();
     Directory directory = new Directory();
     InMemoryShard machine;
-    int level = 9;
+
+    /** The level of the data directory, which a successful deployment raises. */
+    private int level = 10;
+
     private long term = 1;
 
     /** Whether the leader crashes when it next retries a timer or message as a suspect. */
     boolean crashesOnSuspect;
+
+    /** Whether the leader decides no batch on its own. */
+    boolean isPaused;
 
     RedeployableShard() {
         log = new RecordingEffects<>(Instant.EPOCH);
@@ -127,11 +140,12 @@ final class RedeployableShard implements EntityShardRouter.Shard {
                 throw new UncheckedIOException(e);
             }
         }
-        problem = next.schemaProblem(level);
+        problem = next.schemaProblem();
         if (!problem.isEmpty()) {
             return "does not lead: " + problem;
         }
         machine = next;
+        level = 10;
         settle();
         // Write the outcomes of the attempts that the last round has run.
         settle();
@@ -183,8 +197,47 @@ final class RedeployableShard implements EntityShardRouter.Shard {
                                         .toList()))
                         .toList())
                 .history;
-        ((RowStore) ShardAccess.rowsOf(machine))
-                .write(List.of(new Batch.Write(RowKeys.schemaHistory(), SchemaHistory.CODEC.encode(history))));
+        write(RowKeys.schemaHistory(), SchemaHistory.CODEC.encode(history));
+    }
+
+    /** Rewrites the stored values, the messages and the directory as release ead0210e stores them below level 9. */
+    void forgetTags() {
+        var schemas = machine.state().schemas;
+        RecordedSchemas untagged = new RecordedSchemas(schemas.own, SchemaHistory.NONE, Map.of()).withOwnVersion(false);
+        machine.rows().forEach(row -> write(row.key(), UntaggedValues.of(row).value()));
+        undelivered.replaceAll(UntaggedValues::of);
+        write(RowKeys.schemaHistory(), SchemaHistory.CODEC.encode(untagged.history));
+        directory.content = null;
+        forgetEventSchemas();
+        level = 8;
+    }
+
+    /** Removes the schemas of events, which release ead0210e does not record. */
+    void forgetEventSchemas() {
+        events.replaceAll(event -> new Batch.Emit(event.topic(), new SchemaTaggedValue(event.event()).value()));
+        rewriteEventHistory(null);
+    }
+
+    /** Rewrites the only schemas of the topics as a release of level 10 records them while its cluster has level 9. */
+    void lowerEventsToLevel9() {
+        var stored = ShardAccess.rowsOf(machine).get(RowKeys.eventSchemas(), EventSchemaHistory.CODEC);
+        Map<String, List<SchemaHistory.Entry>> topics = new HashMap<>();
+        stored.untagged()
+                .forEach((topic, id) -> topics.put(topic, List.of(new SchemaHistory.Entry(topic, id, false, true))));
+        rewriteEventHistory(EventSchemaHistory.CODEC.encode(
+                new EventSchemaHistory(topics, stored.untagged(), false, stored.unrecordedVersion())));
+    }
+
+    private void rewriteEventHistory(byte[] history) {
+        write(RowKeys.eventSchemas(), history);
+        ShardSchemas reloaded = new ShardSchemas(machine.state().schemas.type);
+        reloaded.guard.setStore(directory);
+        reloaded.load(ShardAccess.rowsOf(machine));
+        level = 9;
+    }
+
+    private void write(byte[] key, byte[] value) {
+        ((RowStore) ShardAccess.rowsOf(machine)).write(List.of(new Batch.Write(key, value)));
     }
 
     void advance(Duration time) {
@@ -204,10 +257,11 @@ final class RedeployableShard implements EntityShardRouter.Shard {
     }
 
     private void settle() {
+        if (isPaused) {
+            return;
+        }
         for (ShardRequest batch;
-                (batch = machine.decide(ShardAccess.turn(calls, now, level, term))
-                                .orElse(null))
-                        != null; ) {
+                (batch = machine.decide(ShardAccess.turn(calls, now, term)).orElse(null)) != null; ) {
             machine.apply(batch, log);
             if (crashesOnSuspect && ((Batch) batch).progress().mark() != null) {
                 crashesOnSuspect = false;

@@ -208,7 +208,6 @@ class RetriesAcrossVersionsTest {
 
     private void start(int version) {
         shard = new RedeployableShard();
-        shard.level = 10;
         VERSIONS.subList(0, version + 1).forEach(shard::deploy);
     }
 

@@ -29,8 +29,8 @@ import java.util.function.Function;
 /** Sends calls, retries and queries from all versions that have been deployed, and checks the responses. */
 @SuppressWarnings("unchecked") // The generated classes are known only at run time.
 final class SchemaCallers {
-    /** A client process. A legacy client sends its requests as release 9e2ff4b3 does. */
-    record Caller(Release release, boolean isLegacy) {}
+    /** A client process. */
+    record Caller(Release release) {}
 
     /** A call that has succeeded. */
     record Call(Value command, Value result, Duration time) {}
@@ -38,8 +38,7 @@ final class SchemaCallers {
     final List<Caller> callers = new ArrayList<>();
     final List<Call> calls = new ArrayList<>();
 
-    /** The default timeout of requests, unless a shard may have to search for a {@code shape} file. */
-    Duration timeout = Duration.ofSeconds(5);
+    private final Duration timeout = Duration.ofSeconds(5);
 
     private final SchemaCluster cluster;
     private final DataModel model;
@@ -120,7 +119,7 @@ final class SchemaCallers {
                 missing.add(call.command.effect() + i);
             }
         }
-        Handlers.ENTITIES.forEach(entity -> read(new Caller(release, false), entity, missing::removeAll));
+        Handlers.ENTITIES.forEach(entity -> read(new Caller(release), entity, missing::removeAll));
         awaitResponses();
         return missing;
     }

@@ -181,15 +181,17 @@ class SchemaChangesTest {
 
     @BeforeEach
     void openAnAccount() {
-        start(9);
-    }
-
-    private void start(int level) {
-        shard.level = level;
         shard.machine = null;
         shard.directory = new RedeployableShard.Directory();
         one = shard.deploy(One.TYPE);
         one.of("ann").call(new One.Book(100, 0)).join();
+    }
+
+    private void upgradeFromLevel8If(boolean isUntagged) {
+        if (isUntagged) {
+            shard.forgetTags();
+            shard.deploy(One.TYPE);
+        }
     }
 
     private static RaftException failureOf(CompletableFuture<?> request) {
@@ -228,10 +230,10 @@ class SchemaChangesTest {
 
     @Test
     void statesRowsTimersMessagesAndRefundsOfTheOldVersionAreConverted() {
-        for (int level : new int[] {8, 9}) {
-            start(level);
+        for (boolean isUntagged : new boolean[] {true, false}) {
+            openAnAccount();
             one.of("ann").call(new One.BookLater(11)).join();
-            shard.level = 9;
+            upgradeFromLevel8If(isUntagged);
             Entities<Two.Account> two = shard.deploy(Two.TYPE);
             shard.deliver();
             shard.advance(Duration.ofMinutes(2));
@@ -242,11 +244,11 @@ class SchemaChangesTest {
 
     @Test
     void callersOfEitherVersionGetTheirOwnMeaningAndTheirStoredResults() {
-        for (int run = 0; run < 3; run++) {
-            start(run == 0 ? 9 : 8);
+        for (boolean isUntagged : new boolean[] {true, false}) {
+            openAnAccount();
             assertThat(one.of("ann").call(new One.Book(20, 3), Once.key("k")).join())
                     .isEqualTo(new One.Receipt(117, 3));
-            shard.level = 9;
+            upgradeFromLevel8If(isUntagged);
             Entities<Two.Account> two = shard.deploy(Two.TYPE);
             assertThat(one.of("ann").call(new One.Book(20, 3), Once.key("k")).join())
                     .isEqualTo(new One.Receipt(117, 3));
@@ -312,10 +314,16 @@ class SchemaChangesTest {
     }
 
     @Test
-    void aChangeThatAnEarlierReleaseWouldMisreadWaitsForTheLevel() {
-        start(8);
-        assertThat(shard.tryDeploy(Two.TYPE)).contains("cluster require --level 9", "the state", "table memos");
-        assertThat(failureOf(shard.admin().migrate(progress -> {}))).hasMessageContaining("needs level 9");
+    void untaggedValuesNeedOneStartWithTheRecordsThatWroteThem() {
+        shard.forgetTags();
+        assertThat(shard.tryDeploy(Two.TYPE))
+                .contains(
+                        "does not start",
+                        "the state",
+                        "table memos",
+                        "Start once with the records that wrote the data");
+        shard.deploy(One.TYPE);
+        assertThat(shard.deploy(Two.TYPE).of("ann").find().join()).contains(new Two.Account(null, 100));
     }
 
     @Test

@@ -21,6 +21,7 @@ import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.internal.shard.ShardAccess;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import dev.coracle.entities.internal.shard.ShardStateMachine;
+import dev.coracle.entities.internal.shard.UntaggedValues;
 import dev.coracle.entities.schemas.DataModel.Promise;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.testkit.internal.world.SimProcess;
@@ -32,6 +33,7 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiPredicate;
@@ -141,8 +143,8 @@ final class SchemaCluster {
     final HostClient client;
     final int shards;
 
-    /** The level that the shards are told the cluster requires. */
-    int level = 9;
+    /** The level that the shards are told their data directory has. */
+    int level = 10;
 
     private final DataModel model;
     private final SimProcess operator;
@@ -225,9 +227,9 @@ final class SchemaCluster {
         return type.maxEntryBytes(Batch.MAX_BYTES);
     }
 
-    /** Returns a shard that sees its own schemas as recorded, so that it never writes schemas or tags. */
+    /** Returns a shard that sees its own schemas as recorded, so that it never writes schemas. */
     private static InMemoryShard legacyShard(Release release, String group) {
-        RowSource schemas = ShardAccess.rowsOf(ShardAccess.withSchemas(new InMemoryShard(release.type, group), 8));
+        RowSource schemas = ShardAccess.rowsOf(ShardAccess.withSchemas(new InMemoryShard(release.type, group)));
         InMemoryShard shard = new InMemoryShard(release.type, group, rows -> new RowStore() {
             @Override
             public byte[] get(byte[] key) {
@@ -248,21 +250,19 @@ final class SchemaCluster {
         return shard;
     }
 
-    /** Returns a proxy that selects the host's handlers, and replaces the required level with {@link #level}. */
+    /** Returns a proxy that selects the host's handlers, passes {@link #level}, and removes the tags of a legacy shard. */
     private Object intercept(InMemoryShard shard, Handlers handlers, Class<?>... interfaces) {
+        boolean isLegacy = !List.of(interfaces).contains(ShardStateMachine.class);
         return proxy(
                 (self, method, arguments) -> {
                     Handlers.CURRENT.set(handlers);
-                    if (method.getName().endsWith("Problem")) {
+                    if (method.getName().equals("startProblem")) {
                         arguments[0] = level;
-                    } else if (method.getName().equals("decide")) {
-                        Object turn = arguments[0];
-                        arguments[0] = proxy(
-                                (same, call, values) ->
-                                        call.getName().equals("requiredLevel") ? level : invoke(turn, call, values),
-                                DecidingStateMachine.Turn.class);
                     }
-                    return invoke(shard, method, arguments);
+                    Object result = invoke(shard, method, arguments);
+                    return isLegacy && method.getName().equals("decide")
+                            ? ((Optional<?>) result).map(batch -> UntaggedValues.of((Batch) batch))
+                            : result;
                 },
                 interfaces);
     }

@@ -101,8 +101,7 @@ class SchemaRevisionTest {
         ShardSchemas follower = new ShardSchemas(EntitySchema.of(type));
         follower.guard.setStore(shard.directory);
         follower.load(ShardAccess.rowsOf(shard.machine));
-        assertThat(follower.guard.leadershipProblem(follower.recorded(), shard.level))
-                .isEmpty();
+        assertThat(follower.guard.leadershipProblem(follower.recorded())).isEmpty();
     }
 
     @Test
@@ -127,7 +126,6 @@ class SchemaRevisionTest {
 
     @Test
     void aSearchFindsTheConvertedValue() {
-        shard.level = 10;
         storeFirstRevision();
         var accounts = shard.deploy(Second.TYPE.index("amount"));
         assertThat(accounts.where("amount", 500L).list("", 9).join().values()).containsExactly(new Second.Account(500));
@@ -485,12 +483,11 @@ class SchemaRevisionTest {
 
     @Test
     void valuesWithoutTagsKeepTheirRevision() {
-        shard.level = 8;
         shard.deploy(Second.BARE)
                 .of("a")
                 .call(new Second.Put(new Second.Account(500)))
                 .join();
-        shard.level = 9;
+        shard.forgetTags();
         assertThat(shard.deploy(Second.TYPE).of("a").find().join()).contains(new Second.Account(500));
     }
 

@@ -19,7 +19,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
-import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -80,7 +79,7 @@ public final class SchemaRun {
 
     private void run() {
         boolean isLegacy = random.nextInt(3) == 0;
-        cluster.level = isLegacy ? 8 : 9;
+        cluster.level = isLegacy ? 8 : 10;
         for (Machine machine : cluster.machines) {
             machine.release = current;
             machine.isLegacy = isLegacy;
@@ -90,7 +89,7 @@ public final class SchemaRun {
         cluster.awaitPlacement();
         admin = cluster.operate(() -> EntityAdmin.of(cluster.client, Release.TYPE));
         callers = new SchemaCallers(cluster, model, random);
-        callers.callers.add(new Caller(current, isLegacy));
+        callers.callers.add(new Caller(current));
         if (isLegacy) {
             upgradeCoracle();
         }
@@ -113,62 +112,49 @@ public final class SchemaRun {
         }
     }
 
-    /** Upgrades the hosts from the earlier release with unchanged types, in place or on empty disks. */
+    /** Stops all hosts of the earlier release, and starts the current one with unchanged types. One disk may be lost. */
     private void upgradeCoracle() {
         // Some shards stay empty until a host with other types leads them.
-        for (int i = random.nextInt(4); i > 0; i--) {
+        for (int i = 1 + random.nextInt(6); i > 0; i--) {
             callers.send();
         }
-        boolean replacesHosts = random.nextBoolean();
-        if (replacesHosts) {
-            callers.timeout = Duration.ofSeconds(20);
-        }
-        tryChangeBelowLevel(false);
-        for (Machine machine : shuffledMachines()) {
-            callers.send();
-            if (replacesHosts && random.nextInt(4) > 0) {
-                machine.wipe();
-            }
-            machine.isLegacy = false;
-            restart(machine, current);
-        }
-        tryChangeBelowLevel(true);
         callers.awaitResponses();
-        callers.timeout = Duration.ofSeconds(5);
-        cluster.level = 9;
-        callers.callers.add(new Caller(current, false));
-    }
-
-    private void tryChangeBelowLevel(boolean hasHistory) {
-        Set<Change> needTags = Set.of(Change.REORDER, Change.MIGRATE, Change.RENAME_COMMAND, Change.RENAME_TABLE);
-        if (random.nextBoolean()
-                && !Collections.disjoint(versions.get(1).changes.values(), needTags)) {
-            expectRefusal(new Release(versions, 1, 0, null), hasHistory);
+        List<Machine> machines = shuffledMachines();
+        if (random.nextBoolean()) {
+            machines.get(1).wipe();
         }
+        for (Machine machine : machines) {
+            machine.stop();
+            machine.isLegacy = false;
+        }
+        machines.forEach(Machine::start);
+        machines.forEach(Machine::awaitReady);
+        cluster.awaitPlacement();
+        cluster.level = 10;
+        callers.send();
+        callers.awaitResponses();
     }
 
     /** Deploys the next version without one of its declarations, or deletes the declarations too early. */
     private void tryUndeclaredChange() {
         int number = current.version.number;
         if (needsDeclarations && random.nextBoolean()) {
-            expectRefusal(new Release(versions, number, number, null), true);
+            expectRefusal(new Release(versions, number, number, null));
         } else if (number + 1 < versions.size()) {
             versions.get(number + 1).changes.keySet().stream()
                     .map(role -> new Release(versions, number + 1, current.oldest, role))
                     .filter(release -> release.lacksDeclaration)
                     .findFirst()
-                    .ifPresent(release -> expectRefusal(release, true));
+                    .ifPresent(release -> expectRefusal(release));
         }
     }
 
     /** Starts a bad release on one host, possibly with an empty disk, and offers that host the leadership. */
-    private void expectRefusal(Release bad, boolean hasHistory) {
+    private void expectRefusal(Release bad) {
         Machine machine = pick(cluster.machines, random);
-        boolean wasLegacy = machine.isLegacy;
         if (random.nextBoolean()) {
             machine.wipe();
         }
-        machine.isLegacy = false;
         machine.mustBeRefused = true;
         for (int starts = 1 + random.nextInt(2); starts > 0; starts--) {
             machine.stop();
@@ -181,14 +167,13 @@ public final class SchemaRun {
                 boolean votes = machine.host.status().groups().stream()
                         .anyMatch(group -> group.name().startsWith(Release.TYPE)
                                 && group.voters().contains(machine.id));
-                model.require(!hasHistory || !votes || !machine.isReady(), Promise.REFUSAL, bad, "is ready");
+                model.require(!votes || !machine.isReady(), Promise.REFUSAL, bad, "is ready");
                 attempt(cluster.client.transferLeadership(anyShard(), machine.id));
             }
             callers.send();
             callers.awaitResponses();
         }
         machine.mustBeRefused = false;
-        machine.isLegacy = wasLegacy;
         restart(machine, current);
     }
 
@@ -201,7 +186,7 @@ public final class SchemaRun {
             tryUndeclaredChange();
         }
         Release next = new Release(versions, number, current.oldest, null);
-        callers.callers.add(new Caller(next, false));
+        callers.callers.add(new Caller(next));
         if (random.nextInt(4) == 0) {
             List<Machine> canaries = shuffledMachines().subList(0, 2);
             deploy(next, canaries);
@@ -274,7 +259,7 @@ public final class SchemaRun {
         if (report.declarationsCanBeDeleted() && current.oldest < current.version.number && random.nextInt(4) > 0) {
             Release bare = new Release(versions, current.version.number, current.version.number, null);
             callers.callers.clear();
-            callers.callers.addAll(List.of(new Caller(current, false), new Caller(bare, false)));
+            callers.callers.addAll(List.of(new Caller(current), new Caller(bare)));
             previous.clear();
             backup = null;
             advanceTo(bare);

@@ -68,18 +68,16 @@ class UntaggedExportTest {
     }
 
     @Test
-    void anExportBelowLevel9KeepsItsIdempotencyKeys() throws IOException {
-        source.level = 8;
+    void anExportKeepsTheIdempotencyKeysFromBelowLevel9() throws IOException {
         source.deploy(TYPE).of("a").call(new Add(5), Once.key("k")).join();
+        source.forgetTags();
+        source.deploy(TYPE);
         assertThat(source.admin().inspectAsJson("a").join())
                 .containsExactly("{\"kind\":\"state\",\"key\":\"a\",\"state\":{\"count\":5}}");
         export();
 
         RedeployableShard target = new RedeployableShard();
-        target.level = 8;
         var counter = target.deploy(TYPE).of("a");
-        assertThatThrownBy(() -> importInto(target)).hasMessageContaining("cluster require --level 9");
-        target.level = 9;
         importInto(target);
         assertThat(counter.call(new Add(5), Once.key("k")).join()).isEqualTo(5);
         assertThatThrownBy(counter.call(new Add(6), Once.key("k"))::join).hasMessageContaining("another command");
@@ -91,10 +89,10 @@ class UntaggedExportTest {
 
     @Test
     void unconvertibleValuesAreReportedAndTheOthersAreWritten() {
-        source.level = 8;
         source.deploy(TYPE).of("a").call(new Add(0)).join();
         source.caller(TYPE).of("b").call(new Add(4), Once.key("k")).join();
-        source.level = 9;
+        source.forgetTags();
+        source.deploy(TYPE);
         source.deploy(Later.TYPE);
 
         assertThatThrownBy(this::export)

@@ -170,9 +170,7 @@ final class Customers {
         audit.countTries(order.step, failure.certainty() == RaftException.Certainty.UNKNOWN ? 0 : -1);
         audit.require(
                 failure.kind() != RaftException.Kind.APPLICATION
-                        || failure.getMessage().contains(Rules.BUG)
-                        // A new cluster raises its level only after all of its initial members have responded.
-                        || failure.getMessage().contains("tasks need level 9"),
+                        || failure.getMessage().contains(Rules.BUG),
                 Promise.ATOMIC,
                 "%s fails: %s",
                 order.step,

@@ -62,7 +62,6 @@ class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Env
     private Instant now = Instant.ofEpochSecond(1_000_000);
     private boolean isWoken;
     private long term = 1;
-    private int level = 10;
     private boolean isHandingOver;
     private long nanos;
 
@@ -130,10 +129,6 @@ class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Env
         attempts.forEach(Runnable::run);
         attempts.clear();
         TestShardBatchContext turn = new TestShardBatchContext(calls, now, 0) {
-            @Override
-            public int requiredLevel() {
-                return 9;
-            }
 
             @Override
             public void wakeAt(Instant time) {
@@ -233,16 +228,6 @@ class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Env
     }
 
     @Test
-    void noStartIsRecordedAtLevel9() {
-        level = 9;
-        bookings.of("ann").call(new Pay(1)).join();
-        attempts.clear();
-        shard.onLeadership(++term);
-        assertThat(decide()).isEmpty();
-        assertThat(attempts).hasSize(1);
-    }
-
-    @Test
     void anInheritedTaskStartsOnlyAfterItsStartIsCommitted() {
         bookings.of("ann").call(new Pay(1)).join();
         attempts.clear();
@@ -327,11 +312,6 @@ class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Env
             @Override
             public long term() {
                 return term;
-            }
-
-            @Override
-            public int requiredLevel() {
-                return level;
             }
 
             @Override

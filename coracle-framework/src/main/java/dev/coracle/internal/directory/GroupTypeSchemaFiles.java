@@ -48,16 +48,15 @@ public final class GroupTypeSchemaFiles {
         for (Map.Entry<String, MemberConfiguration<?, ?, ?>> entry : new TreeMap<>(samples).entrySet()) {
             String type = entry.getKey();
             SchemaFileIo shape = SchemaFileIo.ofType(disk, directory, CodecSchemaFile.NAME, type);
-            SchemaFileIo current = shape;
+            CodecSchemaFile file = new CodecSchemaFile(shape, shape);
             if (entry.getValue().machine instanceof SchemaRecordingStateMachine machine) {
-                current = SchemaFileIo.ofType(disk, directory, "codecs", type);
-                Store store =
-                        new Store(SchemaFileIo.ofType(disk, directory, "schemas", type), shape, entry.getValue(), id);
+                file = new CodecSchemaFile(SchemaFileIo.ofType(disk, directory, "codecs", type), shape);
+                Store store = new Store(
+                        SchemaFileIo.ofType(disk, directory, "schemas", type), shape, file, entry.getValue(), id);
                 stores.put(type, store);
                 machine.setSchemaStore(store);
                 problems.add(machine.startProblem(directory.member().floor().level()));
             }
-            CodecSchemaFile file = new CodecSchemaFile(current, shape);
             file.check(entry.getValue());
             codecs.put(type, file);
         }
@@ -117,11 +116,17 @@ public final class GroupTypeSchemaFiles {
         private final byte @Nullable [] legacyShape;
         private final boolean isAccepted;
         private final List<Topic<?>> topics;
+        private final Set<String> changedTopics;
         private final String acceptAdvice;
         private byte @Nullable [] content;
         private volatile String unreadyReason = "";
 
-        Store(SchemaFileIo file, SchemaFileIo shape, MemberConfiguration<?, ?, ?> settings, String id)
+        Store(
+                SchemaFileIo file,
+                SchemaFileIo shape,
+                CodecSchemaFile codecs,
+                MemberConfiguration<?, ?, ?> settings,
+                String id)
                 throws StorageException {
             this.file = file;
             topics = settings.publishers.values().stream()
@@ -135,6 +140,7 @@ public final class GroupTypeSchemaFiles {
                 boolean hasData = file.directory().holdsAnyLog();
                 legacyShape = hasData ? shape.read() : null;
                 content = hasData ? file.read() : null;
+                changedTopics = hasData ? codecs.changedTopics(topics, settings) : Set.of();
             } catch (IOException e) {
                 throw ClusterIdentityFile.ioFailure("read", file.path(), e);
             }
@@ -164,6 +170,11 @@ public final class GroupTypeSchemaFiles {
         @Override
         public List<Topic<?>> topics() {
             return topics;
+        }
+
+        @Override
+        public Set<String> topicsChangedSinceUpgrade() {
+            return changedTopics;
         }
 
         @Override

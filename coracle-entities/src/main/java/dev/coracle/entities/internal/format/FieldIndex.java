@@ -12,7 +12,6 @@ import java.util.Map;
  * @param visited the number of rows that the current phase has processed
  */
 public record FieldIndex(String field, long id, Phase phase, byte[] cursor, long visited) {
-    public static final int LEVEL = 10;
     public static final Codec<List<FieldIndex>> LIST = Codec.list(Codec.records(FieldIndex.class));
 
     /** Every leader maintains an index until the index enters {@code DROPPING}, which is final. */

@@ -63,12 +63,6 @@ public final class RowValueFormats {
             @Nullable Letter letter,
             byte @Nullable [] timerRow) {
         /**
-         * The data format version that added the pausing of timers and messages by command class. Until the cluster has
-         * reached this version, operators cannot pause a class, and {@link #PAUSED_MILLIS} is not used.
-         */
-        public static final int PAUSE_LEVEL = 9;
-
-        /**
          * The offset that is added to the retry time of a paused timer or message. It moves the item to the end of the
          * time-ordered retry index, where it never becomes due.
          */

@@ -22,10 +22,6 @@ public record ShardResponse(byte[] value, @Nullable RequestFailureReason problem
         return new ShardResponse(value, null, null);
     }
 
-    public ShardResponse withShape(byte[] writersShape) {
-        return new ShardResponse(value, problem, writersShape);
-    }
-
     public static ShardResponse of(RequestFailureReason problem) {
         return new ShardResponse(EMPTY.value, problem, null);
     }

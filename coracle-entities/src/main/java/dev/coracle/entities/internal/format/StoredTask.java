@@ -12,7 +12,7 @@ import java.nio.charset.StandardCharsets;
  * @param dueMillis the time of the next attempt, or {@link #GIVEN_UP} if the task is parked
  * @param failures the number of failed attempts; see {@link #countedFailures}
  * @param reason the reason for the last failure, or the empty string
- * @param unfinishedStarts the number of recorded starts since the last outcome; 0 below {@link #START_COUNT_LEVEL}
+ * @param unfinishedStarts the number of recorded starts since the last outcome
  * @param suspendedAt the value of {@code unfinishedStarts} when the task was last suspended, or 0
  */
 public record StoredTask(
@@ -27,9 +27,6 @@ public record StoredTask(
         int unfinishedStarts,
         int suspendedAt) {
     public static final Codec<StoredTask> CODEC = Codec.records(StoredTask.class);
-
-    /** The level from which leaders record starts, to detect a task that crashes them. */
-    public static final int START_COUNT_LEVEL = 10;
 
     /** How long a suspended task waits, which is also the longest backoff. */
     public static final long SUSPENSION_MILLIS = 300_000;

@@ -18,6 +18,9 @@ import dev.coracle.entities.internal.schema.ShardSchemas;
 public record EntityQueryHandler(
         ShardSchemas schemas, EntityHandlerRunner<?> handlers, RowSource applied, FieldSearchDispatcher searches) {
     public ShardResponse answer(ShardRequest request) {
+        if (request instanceof ShardRequest.Versioned caller && caller.schema() == 0) {
+            return ResponseEncoder.OLD_CALLER;
+        }
         if (request instanceof ShardRequest.Ask ask) {
             ShardResponse outcome = handlers.run(ask, applied);
             return outcome.problem() == null

@@ -28,10 +28,6 @@ record ShardExportImportHandler(ShardSchemas schemas, UncommittedBatchState batc
     static final int MIN_STEP_ITEMS = 512;
 
     ShardResponse answer(ExportImportRequest request, Turn<?, ?> turn) {
-        if ((request instanceof ExportImportRequest.SetFence || request instanceof ExportImportRequest.CheckItems)
-                && !schemas.usesTags()) {
-            return EntityAdminHandler.levelTooLow("freezing or importing", "would keep running commands");
-        }
         try {
             return ShardResponse.ofValue(handle(request, turn));
         } catch (UncheckedIOException storageFailure) {

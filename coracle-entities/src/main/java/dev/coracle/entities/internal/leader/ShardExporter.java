@@ -306,7 +306,7 @@ final class ShardExporter {
         byte[] refund = letter.refund();
         if (refund != null && letter.fromType().equals(schemas.own.typeName)) {
             refund = sentCommand(refund);
-        } else if (refund != null && schemas.usesTags() && !new SchemaTaggedValue(refund).isTagged()) {
+        } else if (refund != null && !new SchemaTaggedValue(refund).isTagged()) {
             throw new IllegalArgumentException(
                     "its compensating command was sent before level 9. Let the message run, or discard it");
         }

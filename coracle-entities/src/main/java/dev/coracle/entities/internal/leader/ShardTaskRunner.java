@@ -305,7 +305,7 @@ public final class ShardTaskRunner {
                     return false;
                 } else if (!limit.tryAcquire(queue.requester)) {
                     return false;
-                } else if (mayHaveCrashedLeader(task, queue.starts++ < type.concurrency(), turn)) {
+                } else if (mayHaveCrashedLeader(task, queue.starts++ < type.concurrency())) {
                     attempt.recordsStart = true;
                     unwritten.add(attempt);
                 } else {
@@ -325,9 +325,8 @@ public final class ShardTaskRunner {
     }
 
     /** The tasks that an earlier leader was running are at the front of their queues, so a backlog needs no records. */
-    private boolean mayHaveCrashedLeader(StoredTask task, boolean isAtFront, Turn<?, ?> turn) {
-        return turn.requiredLevel() >= StoredTask.START_COUNT_LEVEL
-                && (task.unfinishedStarts() > 0 || (isAtFront && task.id() <= inheritedId));
+    private boolean mayHaveCrashedLeader(StoredTask task, boolean isAtFront) {
+        return task.unfinishedStarts() > 0 || (isAtFront && task.id() <= inheritedId);
     }
 
     private static boolean tasksAreHeld(Turn<?, ?> turn) {

@@ -305,8 +305,7 @@ public final class RecordedSchemas {
     /**
      * Returns a copy in which the running application version is recorded as the current one.
      *
-     * @param isTagged whether new values are tagged with their schema's ID. If not, the schemas recorded for untagged
-     *     values are extended
+     * @param isTagged false to describe the values of an earlier release, which have no tags
      */
     public RecordedSchemas withOwnVersion(boolean isTagged) {
         List<Entry> entries =
@@ -314,8 +313,8 @@ public final class RecordedSchemas {
         Map<Long, ValueSchema> all = new HashMap<>(schemas);
         for (SchemaVersion.Role role : own.roles(this::storedName)) {
             ValueSchema before = untagged(role.name());
-            // If possible, update the schema that is assumed for values without a schema ID. Clients on older releases
-            // send such values even after the cluster has been upgraded.
+            // If possible, update the schema that is assumed for values without a schema ID. Messages that were
+            // sent below level 9 may arrive after the upgrade.
             if (before == null ? !hasUntaggedFormerName(role.name()) : !isTagged || canExtend(role.name(), before)) {
                 ValueSchema plain = role.schema().withoutDeclarations();
                 ValueSchema after = before == null ? plain : ValueSchema.of(before.type.extendedBy(plain.type));

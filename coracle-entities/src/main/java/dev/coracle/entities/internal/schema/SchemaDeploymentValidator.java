@@ -15,8 +15,6 @@ import org.slf4j.LoggerFactory;
  * replica may lead its shard. Thread-safe.
  */
 public final class SchemaDeploymentValidator {
-    static final int UNKNOWN_LEVEL = 0;
-
     private static final Logger LOG = LoggerFactory.getLogger(Entities.class);
 
     private final SchemaVersion own;
@@ -28,7 +26,6 @@ public final class SchemaDeploymentValidator {
     // These fields cache the last check of whether the schemas allow this replica to lead. Every status request repeats
     // that check.
     private @Nullable RecordedSchemas checked;
-    private int checkedLevel;
     private String problem = "";
 
     SchemaDeploymentValidator(SchemaVersion own, ShardEventSchemas events) {
@@ -38,14 +35,17 @@ public final class SchemaDeploymentValidator {
 
     public synchronized void setStore(SchemaStore store) {
         directory = new DataDirectorySchemaHistory(own, store);
-        events.setPublishedTopics(store.topics());
+        events.setStore(store);
     }
 
-    /** Returns the schema change that keeps the host from starting, or the empty string if there is none. */
+    /**
+     * Returns the schema change that keeps the host from starting, or the empty string if there is none.
+     *
+     * @param level the data directory's level. Values below level 9 and events below level 10 were stored without their
+     *     schemas, which the shards must record before the types change
+     */
     public synchronized String startProblem(int level) {
-        // A host without replicas can skip the schema check, unless the cluster still allows Coracle releases that
-        // predate schema IDs. Such a release could misread the calls that this host sends.
-        if (directory == null || (directory.hasNoReplicas() && level >= SchemaTaggedValue.LEVEL)) {
+        if (directory == null || directory.hasNoReplicas()) {
             return "";
         }
         RecordedSchemas last;
@@ -58,26 +58,31 @@ public final class SchemaDeploymentValidator {
         // A release that has lost its SchemaRevision annotations may have the ID of a retired version.
         // Only the start is refused, so that older hosts keep leading if a migration runs during a rollout.
         SchemaChangeCheck check = new SchemaChangeCheck(last);
-        return describe(
-                check,
-                level,
-                directory.hasRunOwnVersion() && check.retiredRevisions().isEmpty());
+        boolean isRollback =
+                directory.hasRunOwnVersion() && check.retiredRevisions().isEmpty();
+        List<String> untagged = new ArrayList<>();
+        if (level < SchemaTaggedValue.LEVEL && !last.history.isTagged()) {
+            untagged.addAll(check.changesThatNeedTags());
+        }
+        if (level < EventSchemaHistory.LEVEL && !isRollback) {
+            events.topicsWithNewFunctions(last).forEach(topic -> untagged.add("the events of the topic " + topic));
+        }
+        return describe(check, untagged, isRollback);
     }
 
     /**
      * Returns why this replica must not lead its shard, given the shard's recorded schemas. Returns the empty string if
      * it may lead.
      */
-    public synchronized String leadershipProblem(RecordedSchemas shard, int level) {
-        if (shard.isEmpty() || (shard.equals(checked) && level == checkedLevel)) {
+    public synchronized String leadershipProblem(RecordedSchemas shard) {
+        if (shard.isEmpty() || shard.equals(checked)) {
             return shard.isEmpty() ? "" : problem;
         }
         checked = shard;
-        checkedLevel = level;
         List<Long> versions = shard.history.versions();
         problem = describe(
                 new SchemaChangeCheck(shard, events.changedTopics(), true),
-                level,
+                List.of(),
                 versions.contains(own.id) || (directory != null && directory.isRollbackFrom(versions)));
         if (!problem.isEmpty() && own.isNew(problem)) {
             LOG.error("this host does not lead a shard, because {}", problem);
@@ -102,20 +107,15 @@ public final class SchemaDeploymentValidator {
      * Returns a shard's recorded schemas with those of the running application version added. That version must have
      * passed {@code leadershipProblem}.
      */
-    public synchronized RecordedSchemas withOwnVersion(RecordedSchemas shard, int level) {
-        return (isAccepted() ? new SchemaChangeCheck(shard).withoutUnreadableSchemas() : shard)
-                .withOwnVersion(usesTags(shard, level));
-    }
-
-    public static boolean usesTags(RecordedSchemas shard, int level) {
-        return shard.history.isTagged() || level >= SchemaTaggedValue.LEVEL;
+    public synchronized RecordedSchemas withOwnVersion(RecordedSchemas shard) {
+        return (isAccepted() ? new SchemaChangeCheck(shard).withoutUnreadableSchemas() : shard).withOwnVersion(true);
     }
 
     private boolean isAccepted() {
         return directory != null && directory.store().isAccepted();
     }
 
-    private String describe(SchemaChangeCheck check, int level, boolean isRollback) {
+    private String describe(SchemaChangeCheck check, List<String> untagged, boolean isRollback) {
         RecordedSchemas recorded = check.recorded();
         List<String> undeclared =
                 new ArrayList<>(isRollback ? check.undeclaredEventChanges() : check.undeclaredChanges());
@@ -124,21 +124,11 @@ public final class SchemaDeploymentValidator {
         if (!check.mayBeBackup()) {
             undeclared.addAll(0, skipped);
         }
-        List<String> needTags = usesTags(recorded, level) ? List.of() : check.changesThatNeedTags();
         List<String> sentences = new ArrayList<>(undeclared);
-        if (!needTags.isEmpty()) {
-            sentences.add("An earlier release of Coracle would misread " + String.join(", ", needTags)
-                    + ". Upgrade all hosts with the previous types, run `coracle cluster require --level "
-                    + SchemaTaggedValue.LEVEL + "`, and then deploy this change");
-        }
-        List<String> topics = level == UNKNOWN_LEVEL || level >= EventSchemaHistory.LEVEL
-                ? List.of()
-                : events.topicsThatNeedTags(recorded, isRollback);
-        if (!topics.isEmpty()) {
-            sentences.add("Unpublished events of the topics " + topics + " would be misread. Upgrade all"
-                    + " hosts with the previous types, run `coracle cluster require --level "
-                    + EventSchemaHistory.LEVEL + "`, and then deploy this change. After a restore, run only that"
-                    + " command");
+        if (!untagged.isEmpty()) {
+            sentences.add("An earlier release of Coracle stored " + String.join(", ", untagged)
+                    + " without a schema. Start once with the records that wrote the data, wait until every shard has"
+                    + " a leader, and then deploy this change");
         }
         String subject = "the schema of the entity type \"" + own.typeName + "\" has changed. ";
         if (sentences.isEmpty()) {
@@ -159,7 +149,7 @@ public final class SchemaDeploymentValidator {
             own.warnOnce("acceptCodecShape accepts that " + text);
             return "";
         }
-        return directory == null || (undeclared.isEmpty() && topics.isEmpty())
+        return directory == null
                 ? text
                 : text + ". If no stored value or message is affected, you can instead "
                         + directory.store().acceptAdvice();

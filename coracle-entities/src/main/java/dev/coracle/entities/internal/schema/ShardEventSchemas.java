@@ -1,9 +1,7 @@
 package dev.coracle.entities.internal.schema;
 
+import dev.coracle.effects.SchemaRecordingStateMachine.SchemaStore;
 import dev.coracle.effects.Topic;
-import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
-import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter.Mode;
-import dev.coracle.entities.internal.conversion.SchemaTypeNode;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.EventSchemaHistory;
@@ -17,9 +15,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Tags the events of one shard with their schemas, and converts them for their publishers. An event with the first
@@ -47,14 +45,15 @@ public final class ShardEventSchemas {
 
         /**
          * Returns the ID of the schema of a topic's untagged events, or 0 if it is unknown. Events from before the history
-         * have the running version's schema, unless it has a revision, or the stored values show that it has changed.
+         * have the running version's schema, unless it has a revision, or the stored values or the host's directory show
+         * that it has changed.
          */
-        long untaggedId(String topic, VersionedCodec codec) {
+        long untaggedId(String topic, VersionedCodec codec, Set<String> changedSinceUpgrade) {
             Long id = history.untagged().get(topic);
             if (id != null) {
                 return id;
             }
-            if (codec.schema.hasRevisions) {
+            if (codec.schema.hasRevisions || changedSinceUpgrade.contains(topic)) {
                 return 0;
             }
             boolean isUnchanged = history.topics().containsKey(topic)
@@ -68,27 +67,6 @@ public final class ShardEventSchemas {
                     && history.topics().getOrDefault(topic, List.of()).stream()
                             .allMatch(entry -> Objects.requireNonNull(schemas.get(entry.schemaId())).hasRevisions);
         }
-
-        /** Returns a schema for both the stored untagged events and the running version's, or null if there is none. */
-        @Nullable
-        ValueSchema commonSchema(String topic, VersionedCodec codec) {
-            ValueSchema before = schemas.get(history.untagged().getOrDefault(topic, 0L));
-            if (before == null || before.id == codec.schema.id) {
-                return codec.schema;
-            }
-            SchemaToSchemaValueConverter declared = codec.conversionFrom(before, Mode.STRICT);
-            // Dropping a record's last field moves no other field.
-            SchemaToSchemaValueConverter plain = new SchemaToSchemaValueConverter(
-                    before.type, codec.schema.withoutDeclarations().type, Mode.DECLARED_ONLY, List.of());
-            if (!declared.isPositional() && !(plain.isPositional() && declared.functions.isEmpty())) {
-                return null;
-            }
-            SchemaTypeNode union = before.type.extendedBy(codec.schema.type);
-            if (union.hasSameStructure(codec.schema.type)) {
-                return codec.schema;
-            }
-            return union.hasSameStructure(before.type) ? before : ValueSchema.of(union);
-        }
     }
 
     private final SchemaVersion own;
@@ -97,17 +75,18 @@ public final class ShardEventSchemas {
     private final Map<String, VersionedCodec> topics = new ConcurrentSkipListMap<>();
 
     private volatile Stored stored;
+    private volatile Set<String> changedSinceUpgrade = Set.of();
     private volatile boolean isOnHost;
     private volatile boolean isRecorded;
-    private boolean usesTags;
 
     ShardEventSchemas(SchemaVersion own) {
         this.own = own;
         stored = new Stored(RecordedSchemas.empty(own), EventSchemaHistory.NONE, Map.of(), new ConcurrentHashMap<>());
     }
 
-    void setPublishedTopics(List<Topic<?>> published) {
-        for (Topic<?> topic : published) {
+    void setStore(SchemaStore store) {
+        changedSinceUpgrade = store.topicsChangedSinceUpgrade();
+        for (Topic<?> topic : store.topics()) {
             VersionedCodec codec = own.eventsOf(topic);
             if (codec != null) {
                 topics.put(topic.name(), codec);
@@ -129,15 +108,6 @@ public final class ShardEventSchemas {
         isRecorded = false;
     }
 
-    /** Sets the cluster's level before the leader builds a batch. */
-    public void setLevel(int level) {
-        boolean isTagged = isOnHost && (level >= EventSchemaHistory.LEVEL || stored.history.isTagged());
-        if (isTagged != usesTags) {
-            usesTags = isTagged;
-            isRecorded = false;
-        }
-    }
-
     /** Returns false if the leader must first log {@link #rowsToRecord}. */
     public boolean isRecorded() {
         if (!isRecorded) {
@@ -149,14 +119,8 @@ public final class ShardEventSchemas {
     private boolean isRecorded(String topic, VersionedCodec codec) {
         List<Entry> entries = stored.history.topics().get(topic);
         return entries != null
-                && stored.history.isTagged() == usesTags
-                && entries.get(entries.size() - 1).schemaId()
-                        == (usesTags ? stored.ownId(topic, codec) : nextUntagged(topic, codec).id);
-    }
-
-    /** A version without a common schema leads only if the operator has accepted its change. */
-    private ValueSchema nextUntagged(String topic, VersionedCodec codec) {
-        return Objects.requireNonNullElse(stored.commonSchema(topic, codec), codec.schema);
+                && stored.history.isTagged()
+                && entries.get(entries.size() - 1).schemaId() == stored.ownId(topic, codec);
     }
 
     /** Returns the rows that add the running version's schemas to the history. The history's own row comes last. */
@@ -169,33 +133,22 @@ public final class ShardEventSchemas {
         EventSchemaHistory next = new EventSchemaHistory(
                 new HashMap<>(before.topics()),
                 new HashMap<>(before.untagged()),
-                usesTags,
+                true,
                 before.isTagged() ? before.unrecordedVersion() : stored.values.history.current());
         topics.forEach((topic, codec) -> {
-            if (usesTags) {
-                rows.add(new Batch.Write(RowKeys.schema(stored.ownId(topic, codec)), codec.schema.bytes));
-                next.topics().put(topic, stored.of(topic, codec).withOwnVersion());
-                next.untagged().put(topic, stored.untaggedId(topic, codec));
-                next.untagged().remove(topic, 0L);
-            } else {
-                ValueSchema schema = nextUntagged(topic, codec);
-                rows.add(new Batch.Write(RowKeys.schema(schema.id), schema.bytes));
-                next.topics().put(topic, List.of(new Entry(topic, schema.id, false, true)));
-                next.untagged().put(topic, schema.id);
-            }
+            rows.add(new Batch.Write(RowKeys.schema(stored.ownId(topic, codec)), codec.schema.bytes));
+            next.topics().put(topic, stored.of(topic, codec).withOwnVersion());
+            next.untagged().put(topic, stored.untaggedId(topic, codec, changedSinceUpgrade));
+            next.untagged().remove(topic, 0L);
         });
         rows.add(new Batch.Write(RowKeys.eventSchemas(), EventSchemaHistory.CODEC.encode(next)));
         return rows;
     }
 
-    /** Returns the topics whose untagged events could not be told apart from the running version's changed ones. */
-    List<String> topicsThatNeedTags(RecordedSchemas values, boolean isRollback) {
-        Stored known = stored;
+    /** Returns the topics for whose events the running version adds a function. */
+    List<String> topicsWithNewFunctions(RecordedSchemas values) {
         return topics.entrySet().stream()
-                .filter(topic -> !known.history.isTagged()
-                        && (known.history.topics().containsKey(topic.getKey())
-                                ? known.commonSchema(topic.getKey(), topic.getValue()) == null
-                                : !isRollback && values.addsFunctionFor(topic.getValue().schema)))
+                .filter(topic -> values.addsFunctionFor(topic.getValue().schema))
                 .map(Map.Entry::getKey)
                 .toList();
     }
@@ -214,10 +167,6 @@ public final class ShardEventSchemas {
         VersionedCodec codec = isOnHost && event.length > 0 ? own.eventsOf(topic) : null;
         if (codec == null) {
             return event;
-        }
-        if (!usesTags) {
-            // An event without a recorded schema would count as the first revision.
-            return codec.schema.hasRevisions && !topics.containsKey(topic.name()) ? codec.schema.inline(event) : event;
         }
         if (Math.max(topics.size(), stored.history.topics().size()) < MAX_TOPICS_WITHOUT_PUBLISHER
                 && topics.putIfAbsent(topic.name(), codec) == null) {
@@ -243,7 +192,7 @@ public final class ShardEventSchemas {
         if (codec == null || value.length == 0) {
             return value;
         }
-        long id = tag == null ? known.untaggedId(topic.name(), codec) : tagged.schemaId();
+        long id = tag == null ? known.untaggedId(topic.name(), codec, changedSinceUpgrade) : tagged.schemaId();
         if (id == known.ownId(topic.name(), codec)) {
             return value;
         }

@@ -61,7 +61,7 @@ public final class ShardSchemas {
         if (history.current() == own.id) {
             // Called only for its side effect of recording the application version in the data directory. A status
             // request also records the version, but a follower may never receive such a request.
-            guard.leadershipProblem(recorded, SchemaDeploymentValidator.UNKNOWN_LEVEL);
+            guard.leadershipProblem(recorded);
         }
     }
 
@@ -82,28 +82,21 @@ public final class ShardSchemas {
         return value;
     }
 
-    public boolean usesTags() {
-        return recorded.history.isTagged();
-    }
-
-    private byte[] toStored(ValueSchema schema, byte[] value) {
-        return usesTags() ? SchemaTaggedValue.byId(schema.id, value) : value;
-    }
-
     /** Returns the stored form of a state or a table's row. */
     public byte[] encode(VersionedCodec codec, Object value) {
-        return toStored(codec.schema, codec.plain.encodeReadable(value));
+        return SchemaTaggedValue.byId(codec.schema.id, codec.plain.encodeReadable(value));
     }
 
     /** Encodes a command for a message to an entity of the given type. */
     public byte[] encodeMessage(EntitySchema<?> recipient, Object command) {
         byte[] value = recipient.requests().encodeReadable(command);
-        return usesTags() ? recipient.version().classOf(command).schema().inline(value) : value;
+        return recipient.version().classOf(command).schema().inline(value);
     }
 
     /** Encodes a command for a timer. */
     public byte[] encodeTimer(Object command) {
-        return toStored(own.classOf(command).schema(), type.requests().encodeReadable(command));
+        return SchemaTaggedValue.byId(
+                own.classOf(command).schema().id, type.requests().encodeReadable(command));
     }
 
     /** Encodes the command that a task's handler or fallback has returned, as the command of a timer. */

@@ -132,8 +132,8 @@ public interface ShardStateMachine
     }
 
     @Override
-    default String schemaProblem(int requiredLevel) {
-        return state().schemas.guard.leadershipProblem(state().schemas.recorded(), requiredLevel);
+    default String schemaProblem() {
+        return state().schemas.guard.leadershipProblem(state().schemas.recorded());
     }
 
     @Override

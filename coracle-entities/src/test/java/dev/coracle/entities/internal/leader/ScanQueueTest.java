@@ -145,7 +145,7 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
 
     @Test
     void aStepLeavesAbout64KibToTheCaller() {
-        InMemoryShard shard = ShardAccess.withSchemas(new InMemoryShard(Orders.type(1), "orders/0"), 10);
+        InMemoryShard shard = ShardAccess.withSchemas(new InMemoryShard(Orders.type(1), "orders/0"));
         var codec = shard.state().schemas.own.state;
         Orders.Customer customer = new Orders.Customer("c".repeat(2048));
         byte[] order = codec.plain.encode(new Orders.V1.Order(Orders.Status.PAYING, Optional.of(customer), 5, 0));

@@ -25,29 +25,23 @@ public final class ShardAccess {
     }
 
     /** Gives a new shard the rows with which its first leader records the schemas, without using a log entry. */
-    public static InMemoryShard withSchemas(InMemoryShard shard, int level) {
-        Batch batch = (Batch)
-                shard.decide(turn(new ArrayDeque<>(), Instant.EPOCH, level)).orElseThrow();
+    public static InMemoryShard withSchemas(InMemoryShard shard) {
+        Batch batch =
+                (Batch) shard.decide(turn(new ArrayDeque<>(), Instant.EPOCH)).orElseThrow();
         ((RowStore) rowsOf(shard)).write(batch.writes());
         shard.state().load();
         return shard;
     }
 
-    public static TestShardBatchContext turn(Queue<TestShardBatchContext.LocalCall> calls, Instant now, int level) {
-        return turn(calls, now, level, 1);
+    public static TestShardBatchContext turn(Queue<TestShardBatchContext.LocalCall> calls, Instant now) {
+        return turn(calls, now, 1);
     }
 
-    public static TestShardBatchContext turn(
-            Queue<TestShardBatchContext.LocalCall> calls, Instant now, int level, long term) {
+    public static TestShardBatchContext turn(Queue<TestShardBatchContext.LocalCall> calls, Instant now, long term) {
         return new TestShardBatchContext(calls, now, 0) {
             @Override
             public long term() {
                 return term;
-            }
-
-            @Override
-            public int requiredLevel() {
-                return level;
             }
         };
     }
