@@ -4,6 +4,7 @@ import dev.coracle.effects.EffectsControl;
 import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.backup.GroupBackupFormat;
 import dev.coracle.internal.backup.HostBackupHeader;
+import dev.coracle.internal.backup.ReleasePolicy;
 import dev.coracle.internal.backup.RestoreStep;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.catalogue.GroupDeclaration;
@@ -138,8 +139,9 @@ public final class GroupRestore {
     }
 
     /**
-     * Returns a request that lets the restored groups publish their events immediately. By default, publishing is
-     * suspended until {@link EffectsControl#releasePublishers} is called.
+     * Returns a request that lets the restored groups publish their events and run their tasks immediately. By default,
+     * both wait until {@link EffectsControl#releasePublishers} is called. An inactive copy in the backup stays inactive,
+     * unless this request names it.
      */
     public GroupRestore publishing() {
         return new GroupRestore(backup, type, only, name, replaces, true, revisions, lastEvents);
@@ -171,7 +173,7 @@ public final class GroupRestore {
                     new RestoreStep.Request(List.of(restore.declarationOf(groups.get(0))), groups, replaces),
                     GroupBackupFormat.ofNothing(),
                     List.of(true),
-                    publishes,
+                    releasePolicy(),
                     revisions,
                     lastEvents);
             return groups;
@@ -206,10 +208,14 @@ public final class GroupRestore {
                 new RestoreStep.Request(declarations, chosen, replaces),
                 backup,
                 wanted,
-                publishes,
+                releasePolicy(),
                 revisions,
                 lastEvents);
         return chosen;
+    }
+
+    private ReleasePolicy releasePolicy() {
+        return ReleasePolicy.of(publishes, name != null || !only.isEmpty());
     }
 
     private HostBackupHeader readHead() throws IOException {
@@ -228,7 +234,7 @@ public final class GroupRestore {
                 new RestoreStep.Request(List.of(declared), groups, replaces),
                 Objects.requireNonNull(backup),
                 wanted,
-                publishes,
+                releasePolicy(),
                 revisions,
                 lastEvents);
         return groups;

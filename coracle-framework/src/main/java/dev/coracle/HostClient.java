@@ -360,7 +360,7 @@ public final class HostClient implements AutoCloseable {
     /**
      * Rebuilds a group from its most up-to-date surviving replica, after the group has permanently lost its majority.
      * <b>Acknowledged commands may be lost.</b> Other groups keep serving, and the group's clients keep working.
-     * Publishing of the group's events is suspended until {@link EffectsControl#releasePublishers} is called.
+     * The group's events and tasks wait until {@link EffectsControl#releasePublishers} is called.
      *
      * <p>Recovery is allowed only if the surviving replicas cannot form a majority. A replica counts as lost if it is
      * damaged, or if its host has been {@linkplain #removeLost removed}.

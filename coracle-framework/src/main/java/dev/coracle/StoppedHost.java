@@ -91,8 +91,9 @@ public final class StoppedHost implements AutoCloseable {
         }
 
         /**
-         * Returns a source whose restored groups publish their events immediately. By default, publishing is suspended
-         * until {@link EffectsControl#releasePublishers} is called.
+         * Returns a source whose restored groups publish their events and run their tasks immediately. By default, both
+         * wait until {@link EffectsControl#releasePublishers} is called. An inactive copy in a backup of hosts stays
+         * inactive.
          */
         public Source publishing() {
             return new Source((restore, world, options) ->
@@ -102,7 +103,7 @@ public final class StoppedHost implements AutoCloseable {
         /**
          * Returns a source that makes the whole restored cluster a rehearsal, for testing a backup. A rehearsal runs no
          * tasks, publishes no events and takes no scheduled backups, even after restarts and on hosts that join it.
-         * Without this option, the tasks of restored entities run as soon as the host starts.
+         * This also holds for groups that are created later.
          *
          * <p>{@code cluster effects --release} ends the rehearsal. In Java, call
          * {@link EffectsControl#releasePublishers} on {@link ClusterClient#effects}, and then on each group. Releasing

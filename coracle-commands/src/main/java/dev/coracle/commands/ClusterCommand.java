@@ -327,7 +327,7 @@ public final class ClusterCommand implements Runnable {
             LastSurvivingEventPrinter events =
                     new LastSurvivingEventPrinter(spec.commandLine().getOut(), options.publishes());
             FailedRestoreCleanup undo = new FailedRestoreCleanup(directory);
-            boolean mayHaveTasks = withoutGroups;
+            boolean runsTasks = false;
             BackupFileReader in = new BackupFileReader(file);
             try (in) {
                 if (withoutGroups) {
@@ -345,7 +345,7 @@ public final class ClusterCommand implements Runnable {
                     backup = rehearsal ? backup.rehearsal() : backup;
                     StoppedHost.restore(
                             directory, options.revisions(), options.publishes() ? backup.publishing() : backup);
-                    mayHaveTasks = events.hasPrinted();
+                    runsTasks = options.publishes() && events.hasPrinted();
                 } else {
                     StoppedMember.restore(in, directory, options.revisions());
                     try (StoppedMember restored = StoppedMember.open(directory)) {
@@ -368,12 +368,12 @@ public final class ClusterCommand implements Runnable {
                         .getOut()
                         .println(
                                 "this cluster is a rehearsal: it runs no tasks and takes no scheduled backups until `cluster effects --release`");
-            } else if (mayHaveTasks) {
+            } else if (runsTasks) {
                 spec.commandLine()
                         .getOut()
                         .println(
-                                "warning: the tasks of any restored entities will run, and may repeat payments or other external calls."
-                                        + " To test a backup, restore it with --rehearsal instead");
+                                "warning: with --publish, the tasks of any restored entities run as soon as the host starts,"
+                                        + " and may repeat payments or other external calls");
             }
             spec.commandLine()
                     .getOut()

@@ -38,7 +38,7 @@ final class EffectsCommand extends MembershipCommands.Operation {
     @Option(
             names = "--release",
             description =
-                    "Lets a cluster that was restored or recovered publish its events, and a copy run its timers and messages too. Also ends a rehearsal.")
+                    "Lets a restored or recovered cluster publish its events and run its tasks, and ends a rehearsal. Activates a copy only if --group names it.")
     private boolean release;
 
     @Option(
@@ -71,6 +71,8 @@ final class EffectsCommand extends MembershipCommands.Operation {
     @Mixin
     private GroupFilterOption groups;
 
+    private long releasedTasks;
+
     @Override
     int run(ClusterClient client, PrintWriter out) throws IOException {
         if ((topic == null) != (upTo == null)) {
@@ -85,7 +87,7 @@ final class EffectsCommand extends MembershipCommands.Operation {
         }
         EffectId last = upTo == null ? EffectId.NONE : EffectId.parse(upTo);
         if (!groups.appliesTo(client)) {
-            return perform(client.effects(), last, line -> out.println(TerminalText.escape(line))) ? 0 : 1;
+            return perform(client.effects(), true, last, line -> out.println(TerminalText.escape(line))) ? 0 : 1;
         }
         if ((topic != null || recipient != null) && !groups.isOneGroup(cluster)) {
             throw new IllegalArgumentException(
@@ -97,11 +99,18 @@ final class EffectsCommand extends MembershipCommands.Operation {
             hosts.gaps().handle((report, failure) -> report).join();
         }
         reportOrEndRehearsal(client.effects(), out);
-        return groups.forEach(
+        int status = groups.forEach(
                 cluster,
                 out,
                 (hosts, group) -> perform(
-                        hosts.effects(group), last, line -> out.println(TerminalText.escape(group + ": " + line))));
+                        hosts.effects(group),
+                        groups.isGiven(),
+                        last,
+                        line -> out.println(TerminalText.escape(group + ": " + line))));
+        if (releasedTasks > 0) {
+            out.println("in all groups, " + tasksWillStart(releasedTasks));
+        }
+        return status;
     }
 
     /** Ends a rehearsal before the groups are released, so that a group that is created meanwhile is not held. */
@@ -178,8 +187,10 @@ final class EffectsCommand extends MembershipCommands.Operation {
     /**
      * Performs the requested actions on one group, such as discarding events, and then prints the group's pending
      * events, messages and timers. Returns whether the command succeeded.
+     *
+     * @param isNamed whether the operator has chosen this group, and not just all groups
      */
-    private boolean perform(EffectsControl effects, EffectId last, Consumer<String> lines) {
+    private boolean perform(EffectsControl effects, boolean isNamed, EffectId last, Consumer<String> lines) {
         if (topic != null) {
             if (ClusterConnectionOptions.await(effects.status()).backlogs().stream()
                     .noneMatch(backlog -> backlog.kind() == EffectsStatus.Kind.EVENTS
@@ -199,7 +210,7 @@ final class EffectsCommand extends MembershipCommands.Operation {
             ClusterConnectionOptions.await(effects.acceptGap(recipient));
         }
         if (release) {
-            ClusterConnectionOptions.await(effects.releasePublishers());
+            release(effects, isNamed, lines);
         }
         EffectsStatus status = ClusterConnectionOptions.await(effects.status());
         if (status.usage().isEmpty()) {
@@ -214,8 +225,9 @@ final class EffectsCommand extends MembershipCommands.Operation {
                 + ", keys " + status.keys() + ", returned messages " + status.returned()
                 + (status.refusedTimers() > 0 ? ", refused timers " + status.refusedTimers() : "")
                 + (status.copyHeld()
-                        ? "; this copy's events, timers and messages wait for --release"
-                        : status.publishersHeld() ? "; publishers wait for --release" : "")
+                        ? "; this copy's events, timers, messages and tasks wait for --release"
+                                + (isNamed ? "" : " with --group")
+                        : status.publishersHeld() ? "; events and tasks wait for --release" : "")
                 + (status.active() && !status.recorded()
                         ? "; changed rules are not detected before `cluster require --level 9`"
                         : ""));
@@ -247,6 +259,23 @@ final class EffectsCommand extends MembershipCommands.Operation {
                 || recipient != null
                 || release
                 || (status.parked() == 0 && status.backlogs().stream().noneMatch(backlog -> fails(backlog, status)));
+    }
+
+    private void release(EffectsControl effects, boolean isNamed, Consumer<String> lines) {
+        EffectsStatus before = ClusterConnectionOptions.await(effects.status());
+        if (before.copyHeld() && !isNamed) {
+            lines.accept("not released, because it is a copy; to activate it, name it with --group");
+            return;
+        }
+        ClusterConnectionOptions.await(effects.releasePublishers());
+        if (before.publishersHeld()) {
+            releasedTasks += before.tasks();
+            lines.accept("released; " + tasksWillStart(before.tasks()));
+        }
+    }
+
+    private static String tasksWillStart(long count) {
+        return count + (count == 1 ? " task" : " tasks") + " will start";
     }
 
     /**

@@ -6,7 +6,7 @@ import java.util.function.Consumer;
 
 /**
  * Prints the last surviving event of each group after a restore or recovery. Unless {@code --publish} was given, first
- * prints a note that publishing is suspended until the operator resumes it.
+ * prints a note that events and tasks wait for the operator.
  */
 final class LastSurvivingEventPrinter implements Consumer<LastEvent> {
     private final PrintWriter out;
@@ -23,7 +23,7 @@ final class LastSurvivingEventPrinter implements Consumer<LastEvent> {
         if (owesAdvice) {
             owesAdvice = false;
             out.println(
-                    "no events are published until you run `cluster effects --release`; first compare their receivers with this:");
+                    "no events are published and no tasks run until you run `cluster effects --release`; first compare the events' receivers with this:");
         }
         out.println(last);
         printed = true;

@@ -5,12 +5,13 @@ import picocli.CommandLine.Option;
 
 /**
  * The options shared by the {@code restore}, {@code restore-groups} and {@code recover} commands. They control whether
- * event publishing resumes immediately, and at which revision number a key-value store continues.
+ * events and tasks resume immediately, and at which revision number a key-value store continues.
  */
 final class ResumePublishingOptions {
     @Option(
             names = "--publish",
-            description = "Publishes events immediately. Otherwise they wait for `cluster effects --release`.")
+            description =
+                    "Publishes events and runs tasks immediately. Otherwise they wait for `cluster effects --release`.")
     private boolean publish;
 
     @Option(

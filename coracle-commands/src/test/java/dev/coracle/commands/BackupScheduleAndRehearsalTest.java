@@ -109,7 +109,6 @@ class BackupScheduleAndRehearsalTest {
 
         String into = "--data-dir=" + root.resolve("copy");
         assertThat(run("restore", file, into, "--rehearsal", "--publish")).contains("must not be given with --publish");
-        assertThat(run("restore", file, into + "-plain", "--without-groups")).contains("will run", "--rehearsal");
         assertThat(run("restore", file, into, "--rehearsal", "--without-groups=" + withoutGroups))
                 .startsWith("0 this cluster is a rehearsal");
         try (RaftHost copy = host("copy").start()) {

@@ -200,6 +200,7 @@ class ReleasedRevisionsTest {
             return host;
         };
         startSingleHost(restore(scheduledBackup(), "running"), hangInScan.apply(withDepots()));
+        releaseShards();
         started.await();
         // A backup has the same rows as a crash would leave.
         Path crash = folder.resolve("crash.backup");
@@ -209,6 +210,7 @@ class ReleasedRevisionsTest {
         stopHosts();
 
         startSingleHost(restore(crash, "crashed"), hangInScan.apply(withDepots()));
+        releaseShards();
         Await.untilAsserted(() -> assertThat(failingScans()).containsExactly("3-ann 0 2", "3-bob 0 2"));
     }
 

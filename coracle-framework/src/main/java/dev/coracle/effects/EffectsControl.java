@@ -38,12 +38,12 @@ public interface EffectsControl {
     }
 
     /**
-     * Resumes the publishing of events. Coracle suspends publishing when a cluster is restored from a backup or
-     * recovered. If the group was restored under another name, Coracle also suspends its timers and messages, and this
+     * Lets the group publish its events and run the tasks of its entities. Coracle suspends both when a group is
+     * restored from a backup or recovered. If the group was restored under another name, Coracle also suspends its timers and messages, and this
      * method resumes those too. Has no effect if nothing is suspended.
      *
-     * <p>In a {@linkplain dev.coracle.StoppedHost.Source#rehearsal rehearsal}, this method also lets the group's tasks
-     * run. Called on a whole cluster rather than on a hosted group, it ends the rehearsal.
+     * <p>Called on a whole cluster rather than on a hosted group, this method ends a
+     * {@linkplain dev.coracle.StoppedHost.Source#rehearsal rehearsal}. It does not release the hosted groups.
      *
      * @return a future that completes when publishing has been enabled
      */

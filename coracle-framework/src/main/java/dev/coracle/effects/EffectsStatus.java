@@ -9,8 +9,8 @@ import java.util.List;
  * components, so use the accessors rather than the constructor or record patterns.
  *
  * @param active whether effects are {@linkplain Effects#areActive enabled}
- * @param publishersHeld whether publishing is suspended until {@link EffectsControl#releasePublishers}, because the
- *     cluster was restored
+ * @param publishersHeld whether events and tasks wait for {@link EffectsControl#releasePublishers}, because the group
+ *     was restored or recovered
  * @param backlogs the topics and recipients that have pending events or messages
  * @param timers the number of pending timers
  * @param overdue how long the earliest timer has been overdue, or zero if no timer is due

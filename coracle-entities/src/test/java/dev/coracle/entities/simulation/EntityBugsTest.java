@@ -214,7 +214,12 @@ public class EntityBugsTest {
                     "leader/ShardTaskRunner",
                     ">= services.handoverNanos()",
                     ">= 0"),
-            bug("a copy runs inherited tasks", Promise.RESTORES, "leader/ShardTaskRunner", "turn.isHeld()", "false"),
+            bug(
+                    "a restored shard runs tasks",
+                    Promise.TASK_RELEASE,
+                    "leader/ShardTaskRunner",
+                    "turn.awaitsRelease()",
+                    "false"),
             bug(
                     "the tasks of a deleted entity stay",
                     Promise.NO_LEFTOVERS,
@@ -236,8 +241,13 @@ public class EntityBugsTest {
             bug("a copy runs inherited work", Promise.RESTORES, "leader/ShardBatchBuilder", "!turn.isHeld()", "true"));
 
     /** The promises that only seeds with a certain operation can break. */
-    private static final Map<Promise, AdminOperationType> NEEDED =
-            Map.of(Promise.RESTORES, AdminOperationType.RESTORE_COPY, Promise.DELETIONS, AdminOperationType.DELETE);
+    private static final Map<Promise, AdminOperationType> NEEDED = Map.of(
+            Promise.RESTORES,
+            AdminOperationType.RESTORE_COPY,
+            Promise.TASK_RELEASE,
+            AdminOperationType.RESTORE_ALL,
+            Promise.DELETIONS,
+            AdminOperationType.DELETE);
 
     private static Mutant bug(String name, Promise rule, String file, String oldText, String newText) {
         return new Mutant(name, rule.name(), "entities/internal/" + file + ".java", oldText, newText);

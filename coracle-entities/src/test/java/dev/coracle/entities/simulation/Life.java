@@ -25,6 +25,10 @@ final class Life {
     Object moment;
 
     boolean isHeldCopy;
+
+    /** Whether it was restored or recovered, and no operator has released it since. */
+    boolean awaitsRelease;
+
     boolean hasEnded;
 
     /** No earlier entry was decided in this life. */

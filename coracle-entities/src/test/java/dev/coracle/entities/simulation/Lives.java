@@ -41,6 +41,7 @@ final class Lives {
         all.add(life);
         if (life.origin instanceof GroupLifecycleChange.Recovery recovery) {
             life.inherited = before.upTo(recovery.commit());
+            life.awaitsRelease = life.inherited.length > 0;
             life.moment = life;
         } else if (before != null && before.key > life.key) {
             // A host has learnt late of a restore that was repeated since.
@@ -52,6 +53,8 @@ final class Lives {
                     life.inherited = past;
                 }
             });
+            // An empty shard may not have enabled its effects yet, and is then like a new one.
+            life.awaitsRelease = !restore.publishes() && life.inherited.length > 0;
             life.isHeldCopy = !restore.publishes() && !restore.source().equals(life.name);
             life.moment = contents.agrees && restore.isOfAll() ? restores : life;
         } else if (changes.containsKey(life.name)) {

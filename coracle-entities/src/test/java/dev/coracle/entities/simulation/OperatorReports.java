@@ -120,7 +120,12 @@ record OperatorReports(Audit audit, Consumer<String> diary) implements AdminOper
 
     @Override
     public void beforeRelease(String group) {
-        note(group + " is released", lives -> lives.named(group).forEach(life -> life.isHeldCopy = false));
+        note(
+                group + " is released",
+                lives -> lives.named(group).forEach(life -> {
+                    life.isHeldCopy = false;
+                    life.awaitsRelease = false;
+                }));
     }
 
     @Override

@@ -20,6 +20,8 @@ enum Promise {
     PROGRESS,
     /** A task is attempted only after its command has committed. */
     TASK_COMMIT,
+    /** A restored or recovered shard attempts no task before its release. */
+    TASK_RELEASE,
     /** All attempts at a task have one idempotency key, which no other task has, also after crashes and restores. */
     TASK_KEYS,
     /** At most one command of a task takes effect, and none after a cancellation, replacement, deletion or timeout. */

@@ -151,7 +151,12 @@ final class TaskWitness implements Environment {
                 audit.require(wasCommitted, Promise.TASK_COMMIT, "%s attempts the uncommitted task %d", life, id);
                 audit.require(!wasCommitted, Promise.TASK_RESULTS, "%s attempts the ended task %d", life, id);
             }
-            audit.require(!life.isHeldCopy, Promise.RESTORES, "%s attempts task %d before its release", life, id);
+            audit.require(
+                    !life.awaitsRelease && !life.isHeldCopy,
+                    Promise.TASK_RELEASE,
+                    "%s attempts task %d before its release",
+                    life,
+                    id);
         }
         // An attempt begins when its start is proposed, which may be just before a pause or a handover.
         audit.require(
@@ -265,6 +270,7 @@ final class TaskWitness implements Environment {
             } else if (task.dueMillis() <= turn.now().toEpochMilli()
                     && !attempted.contains(List.of(task.id(), task.dueMillis()))
                     && !turn.isHeld()
+                    && !turn.awaitsRelease()
                     && task.suspendedAt() == 0
                     && (hold == null || turnNanos - hold.latestEndNanos >= 0)
                     && !isPaused(task)) {

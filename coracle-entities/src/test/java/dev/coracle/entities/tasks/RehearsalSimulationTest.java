@@ -76,13 +76,16 @@ class RehearsalSimulationTest {
             world.run(SETTLE);
             assertThat(charges).containsExactly(3L);
             cluster.effects().releasePublishers().join();
+            client.effects("bookings/0").releasePublishers().join();
             world.run(SETTLE);
             assertThat(charges).containsExactlyInAnyOrder(1L, 2L, 3L);
 
             charges.clear();
             start(world.addHost(), ofRehearsal);
             world.run(SETTLE);
-            assertThat(charges).as("after a plain restore").containsExactlyInAnyOrder(1L, 2L, 3L);
+            assertThat(charges).as("after a plain restore").isEmpty();
+            assertThat(hosts.get(5).statusOfAll().join().toString())
+                    .contains("tasks are waiting (2), because this group was restored or recovered");
         }
     }
 

@@ -45,10 +45,12 @@ import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.function.Consumer;
 
@@ -72,6 +74,7 @@ public final class HostBackupRestorer {
     private final Map<String, InputStream> streams = new LinkedHashMap<>();
 
     private final Map<String, Options> options = new HashMap<>();
+    private final Set<String> namedGroups = new HashSet<>();
     private boolean rehearsal;
 
     /**
@@ -111,6 +114,7 @@ public final class HostBackupRestorer {
             throws StartException {
         declare(new GroupDeclaration(name, 0, traits, 0));
         add(name, backup, wanted);
+        namedGroups.add(name);
     }
 
     private void declare(GroupDeclaration declared) throws StartException {
@@ -165,7 +169,7 @@ public final class HostBackupRestorer {
                         RestoredLogSummary restored = writer.restore(
                                 group,
                                 reader == null ? new GroupBackupFormat.Reader(next.getValue()) : reader,
-                                wanted.publishes());
+                                ReleasePolicy.of(wanted.publishes(), namedGroups.contains(group.name())));
                         reports.add(() -> restored.lastEventOf(group.name(), streams.keySet())
                                 .ifPresent(wanted.lastEvents()));
                         CompatibilityVersion needed = restored.required();
@@ -290,7 +294,7 @@ public final class HostBackupRestorer {
     private record Writer(
             World world, Path path, HostStorage files, Agent housekeeping, long id, StoreRevisions revisions) {
         /** Writes the snapshot and log of one group's replica, using the data in the group's backup. */
-        RestoredLogSummary restore(GroupMetadata metadata, GroupBackupFormat.Reader reader, boolean publishes)
+        RestoredLogSummary restore(GroupMetadata metadata, GroupBackupFormat.Reader reader, ReleasePolicy release)
                 throws IOException, StartException, StorageException {
             long key = metadata.replicas().get(0).key();
             ImmutableGroupProperties traits = metadata.traits();
@@ -310,10 +314,9 @@ public final class HostBackupRestorer {
             EntryId last = found(
                     log, restored.last(), reader.head(), Bytes.EMPTY, CompatibilityVersion.ofHosts(traits.onDisk()));
             if (small != null) {
-
                 commit(log, small.entryAfter(last, metadata.clusterId(), world.timeMillis()));
-            } else if (publishes) {
-                group.release(restored, last, metadata.clusterId());
+            } else {
+                group.release(release, restored, metadata.name(), last, metadata.clusterId());
             }
             return restored;
         }

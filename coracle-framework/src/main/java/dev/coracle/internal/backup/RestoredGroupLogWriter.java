@@ -99,12 +99,13 @@ public record RestoredGroupLogWriter(long id, GroupBackupFormat.EntrySink log) {
     }
 
     /**
-     * Appends an entry that lets a restored group publish its events without waiting for an operator. Does nothing if
-     * the group uses no effects.
+     * Appends an entry that lets a restored group publish its events and run its tasks without waiting for an operator,
+     * if {@code policy} allows that. Does nothing if the group uses no effects.
      */
-    public void release(RestoredLogSummary restored, EntryId last, long clusterId)
+    public void release(ReleasePolicy policy, RestoredLogSummary restored, String group, EntryId last, long clusterId)
             throws IOException, StorageException {
-        if (restored.required().covers(CompatibilityVersion.EFFECTS)) {
+        if (restored.required().covers(CompatibilityVersion.EFFECTS)
+                && policy.releases(restored.origin().isUnreleasedCopy(group, clusterId))) {
             log.accept(new Entry(
                     last.term(), last.index() + 1, EntryType.NORMAL, new EffectLogEntry.Release(clusterId).encode()));
         }

@@ -4,6 +4,7 @@ import dev.coracle.codec.Dialect;
 import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.directory.ClusterIdentityFile;
+import dev.coracle.internal.effects.state.EventSourceIdentity;
 import dev.coracle.internal.effects.state.LastEventIdFinder;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.state.EntryEnvelope;
@@ -32,11 +33,13 @@ import org.jspecify.annotations.Nullable;
  * @param last the ID of the log's last entry, or of its snapshot if there are no entries
  * @param required the minimum version that a member must run to use the restored data
  * @param lastEvent the last emitted event that the backup covers, or null if the group uses no effects
+ * @param origin the identity that the group had as a source of effects when it was backed up
  */
 public record RestoredLogSummary(
         EntryId last,
         CompatibilityVersion required,
-        @Nullable LastEvent lastEvent) {
+        @Nullable LastEvent lastEvent,
+        EventSourceIdentity origin) {
     private static final long GROUP = 0;
 
     /** Stores the snapshot with which a restored log starts. */
@@ -100,7 +103,8 @@ public record RestoredLogSummary(
         return new RestoredLogSummary(
                 new EntryId(term[0], reader.head().lastIndex()),
                 required[0],
-                source.lastEvent(reader.head().lastIndex()).orElse(null));
+                source.lastEvent(reader.head().lastIndex()).orElse(null),
+                source.origin());
     }
 
     /**

@@ -7,6 +7,7 @@ import dev.coracle.World;
 import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.backup.GroupBackupFormat;
 import dev.coracle.internal.backup.PostRestoreRevisionEntryBuilder;
+import dev.coracle.internal.backup.ReleasePolicy;
 import dev.coracle.internal.backup.RestoreStep;
 import dev.coracle.internal.backup.RestoredGroupLogWriter;
 import dev.coracle.internal.backup.RestoredLogSummary;
@@ -100,7 +101,7 @@ public final class OnlineRestoreClient {
             RestoreStep.Request request,
             InputStream backups,
             List<Boolean> wanted,
-            boolean publishes,
+            ReleasePolicy release,
             StoreRevisions revisions,
             Consumer<LastEvent> listener)
             throws IOException {
@@ -117,7 +118,7 @@ public final class OnlineRestoreClient {
             while (foundings.hasNext()) {
                 if (each.next()) {
                     required = required.max(
-                            send(new GroupBackupFormat.Reader(backups), foundings.next(), plan, publishes, revisions));
+                            send(new GroupBackupFormat.Reader(backups), foundings.next(), plan, release, revisions));
                 } else {
                     skip(backups);
                 }
@@ -202,7 +203,7 @@ public final class OnlineRestoreClient {
             GroupBackupFormat.Reader reader,
             GroupRestorePlan restorePlan,
             Found plan,
-            boolean publishes,
+            ReleasePolicy release,
             StoreRevisions revisions)
             throws IOException, StartException, StorageException {
         ImmutableGroupProperties traits = plan.declarations().stream()
@@ -235,8 +236,8 @@ public final class OnlineRestoreClient {
                 CompatibilityVersion.ofHosts(traits.onDisk()));
         if (small != null) {
             sender.accept(small.entryAfter(last, restorePlan.clusterId(), world.timeMillis()));
-        } else if (publishes) {
-            group.release(restored, last, restorePlan.clusterId());
+        } else {
+            group.release(release, restored, restorePlan.group(), last, restorePlan.clusterId());
         }
         sender.end();
         restored.lastEventOf(

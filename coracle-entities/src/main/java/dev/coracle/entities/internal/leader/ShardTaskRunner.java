@@ -330,7 +330,7 @@ public final class ShardTaskRunner {
     }
 
     private static boolean tasksAreHeld(Turn<?, ?> turn) {
-        return turn.isHeld() || turn.isRehearsal();
+        return turn.isHeld() || turn.awaitsRelease();
     }
 
     private void withdraw(TaskQueueScanner queue) {

@@ -85,7 +85,7 @@ public final class EffectStatusReporter {
                 .toList();
         return new EffectsStatus(
                 origin.active(),
-                (origin.active() && origin.publishingCluster() != clusterId) || (group.isEmpty() && isRehearsing()),
+                awaitsRelease() || (group.isEmpty() && isRehearsing()),
                 backlogs,
                 counts.timers() + stored.timers(),
                 isCopyHeld() ? Duration.ZERO : overdue(counts, stored),
@@ -114,8 +114,14 @@ public final class EffectStatusReporter {
         return state.origin().isUnreleasedCopy(group, clusterId);
     }
 
+    /** Returns whether the group holds its events and tasks until an operator releases them. */
+    boolean awaitsRelease() {
+        EventSourceIdentity origin = state.origin();
+        return origin.active() && origin.publishingCluster() != clusterId;
+    }
+
     /** Returns whether the cluster is a rehearsal in which this group has not been released. */
-    boolean isRehearsing() {
+    private boolean isRehearsing() {
         return state.origin().publishingCluster() != clusterId && isRehearsal.getAsBoolean();
     }
 
@@ -181,9 +187,10 @@ public final class EffectStatusReporter {
         if (machine != null) {
             warnings.addAll(machine.warnings());
         }
-        if (stored.tasks() > 0 && isRehearsing()) {
-            warnings.add("tasks are waiting (" + stored.tasks()
-                    + "), because this cluster is a rehearsal; `cluster effects --release` lets them run");
+        if (stored.tasks() > 0 && awaitsRelease() && !isCopyHeld()) {
+            warnings.add("tasks are waiting (" + stored.tasks() + "), because "
+                    + (isRehearsing() ? "this cluster is a rehearsal" : "this group was restored or recovered")
+                    + "; `cluster effects --release` lets them run");
         }
         if (stored.parked() > 0) {
             warnings.add("timers or messages have failed or are paused, and are parked: " + stored.parked()

@@ -12,8 +12,9 @@ import dev.coracle.node.Reply;
 
 /** Delivers messages to the leaders of other groups. */
 public final class InterGroupMessageSender implements OutboxBatchSender {
-    static final String HELD = "this group is a copy, and holds its events, timers and messages. `cluster effects"
-            + " --release` releases them, which duplicates what the original has done";
+    static final String HELD =
+            "this group is a copy, and holds its events, timers, messages and tasks. `cluster effects"
+                    + " --release --group NAME` releases them, which duplicates what the original has done";
 
     private final MessageRecipientIdRecorder addresses;
     private final EffectEntryProposer proposals;

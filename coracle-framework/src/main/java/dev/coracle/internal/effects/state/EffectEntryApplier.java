@@ -215,8 +215,7 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
                     state.outboxes.closeGap(gap);
                 }
             } else if (entry instanceof EffectLogEntry.Release release) {
-                state.origin =
-                        new EventSourceIdentity(origin.identity(), origin.group(), origin.active(), release.cluster());
+                state.origin = origin.after(release);
             } else {
                 OutboxQueue outbox =
                         state.outboxes.all().get(OutboxQueueId.ofGroup(((EffectLogEntry.AcceptGap) entry).group()));
@@ -250,8 +249,7 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
     }
 
     private void begin(EffectLogEntry.Begin begin, EventSourceIdentity before) {
-        boolean same = before.hasBegunAs(begin.group());
-        if (!same) {
+        if (!before.hasBegunAs(begin.group())) {
             state.pending().stream()
                     .filter(each -> each.address().kind() != OutboxQueueId.Kind.TOPIC)
                     .forEach(each -> LOG.warn(
@@ -263,11 +261,7 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
             state.outboxes.dropMessages();
             state.received.clear();
         }
-        state.origin = new EventSourceIdentity(
-                same ? before.identity() : begin.identity(),
-                begin.group(),
-                before.active() || begin.active(),
-                before.active() ? before.publishingCluster() : begin.cluster());
+        state.origin = before.after(begin);
         state.used = true;
     }
 

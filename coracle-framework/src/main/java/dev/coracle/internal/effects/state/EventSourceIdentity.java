@@ -11,8 +11,8 @@ import java.io.IOException;
  *     {@link EffectLogEntry.Begin}
  * @param group the name that the group had when the number was chosen; empty for a standalone {@code Raft}
  * @param active true if the group's commands can have effects, and false if the group only receives messages
- * @param publishingCluster the ID of the cluster that may publish the group's events; a restored cluster has a
- *     different ID
+ * @param publishingCluster the ID of the cluster that may publish the group's events and run its tasks; a restored
+ *     cluster has a different ID
  */
 public record EventSourceIdentity(long identity, String group, boolean active, long publishingCluster) {
     /**
@@ -49,6 +49,20 @@ public record EventSourceIdentity(long identity, String group, boolean active, l
      */
     public boolean isUnreleasedCopy(String name, long cluster) {
         return isHeldCopy() || (active && !hasBegunAs(name) && publishingCluster != cluster);
+    }
+
+    /** Returns the identity after the given entry has been applied. */
+    EventSourceIdentity after(EffectLogEntry.Begin begin) {
+        return new EventSourceIdentity(
+                hasBegunAs(begin.group()) ? identity : begin.identity(),
+                begin.group(),
+                active || begin.active(),
+                active ? publishingCluster : begin.cluster());
+    }
+
+    /** Returns the identity after the given entry has been applied. */
+    EventSourceIdentity after(EffectLogEntry.Release release) {
+        return hasBegun() ? new EventSourceIdentity(identity, group, active, release.cluster()) : this;
     }
 
     void write(DataOutputStream out) throws IOException {

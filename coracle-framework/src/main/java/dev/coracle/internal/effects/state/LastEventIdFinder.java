@@ -17,8 +17,8 @@ import java.util.HexFormat;
 import java.util.Optional;
 
 /**
- * Finds two values in a group's stored data: the source ID under which the group publishes events, and an upper bound
- * on the IDs of those events. It reads a snapshot and the later log entries, and needs no state machine.
+ * Finds two values in a group's stored data: its identity as a source of events, and an upper bound on the IDs of
+ * those events. It reads a snapshot and the later log entries, and needs no state machine.
  */
 public final class LastEventIdFinder {
     private EventSourceIdentity origin = EventSourceIdentity.NONE;
@@ -60,25 +60,30 @@ public final class LastEventIdFinder {
 
     public void readEntry(Entry entry) {
         byte[] data = entry.data();
+        if (entry.type() != EntryType.NORMAL || data == null || data.length == 0) {
+            return;
+        }
         // Skip entries without a timestamp (a null context). A restore or recovery appends such entries in a new,
         // higher term. Event IDs are ordered by term, so using such an entry for the last event ID would make lost
         // events appear to have survived.
-        if (entry.type() != EntryType.NORMAL || data == null || data.length == 0 || entry.context() == null) {
-            return;
+        if (entry.context() != null) {
+            last = entry.id();
         }
-        last = entry.id();
         try {
-            if (data[0] == EntryEnvelope.EFFECTS && EffectLogEntry.decode(data) instanceof EffectLogEntry.Begin begin) {
-                origin = new EventSourceIdentity(
-                        origin.hasBegunAs(begin.group()) ? origin.identity() : begin.identity(),
-                        begin.group(),
-                        origin.active() || begin.active(),
-                        0);
+            EffectLogEntry decoded = data[0] == EntryEnvelope.EFFECTS ? EffectLogEntry.decode(data) : null;
+            if (decoded instanceof EffectLogEntry.Begin begin) {
+                origin = origin.after(begin);
+            } else if (decoded instanceof EffectLogEntry.Release release) {
+                origin = origin.after(release);
             }
         } catch (MalformedException e) {
             // The entry is damaged or has a newer format. Ignore it here. The backup's checksum reveals damage, and the
             // backup's required version reveals a newer format.
         }
+    }
+
+    public EventSourceIdentity origin() {
+        return origin;
     }
 
     /**
