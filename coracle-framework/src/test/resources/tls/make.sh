@@ -62,7 +62,7 @@ openssl x509 -in member.pem -outform DER -out member.der
 
 encrypt() { openssl pkcs8 -topk8 -in ec.key -passout pass:secret "$@"; }
 encrypt -out aes.key
-encrypt -iter 1 -v2 aes128 -v2prf hmacWithSHA1 -outform DER -out aes.der
+encrypt -iter 1 -v2 aes128 -v2prf hmacWithSHA1 -out aes-sha1.key
 encrypt -v2 des3 -out des3.key
 encrypt -v1 PBE-SHA1-3DES -out pbes1.key
 encrypt -scrypt -out scrypt.key

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Mutual TLS credentials that are loaded from files. Both sides of a connection need a certificate signed by one of the
- * trusted certificate authorities. Each file may be in PEM, DER, PKCS #12 or JKS format, and a key may be in PKCS #8,
- * PKCS #1 or SEC1 format.
+ * trusted certificate authorities. Each file may be in PEM, PKCS #12 or JKS format, and certificates also in DER. A key
+ * in PEM may be in PKCS #8, PKCS #1 or SEC1 format.
  *
  * <p>Changed files are reloaded within ten seconds. A valid certificate is never replaced by one that is unreadable,
  * has expired, or does not match the key. Removing an authority closes the connections that depended on it.

@@ -144,7 +144,12 @@ class TlsFilesTest {
         String text = "Bag Attributes\n  friendlyName: node\n" + first.certificate() + "\n\n";
         TlsFiles.of(file("crlf", text.replace("\n", "\r\n")), key, authority);
         TlsFiles.of(file("bom", "\ufeff" + text), key, authority);
-        TlsFiles.of(file("utf16", text, StandardCharsets.UTF_16), key, authority);
+        TlsFiles.of(file("comment", "friendlyName: J\u00fcrgen\n" + text, StandardCharsets.ISO_8859_1), key, authority);
+        Path wide = file("utf16", text, StandardCharsets.UTF_16);
+        assertThatThrownBy(() -> TlsFiles.of(wide, key, authority))
+                .hasMessageContainingAll(wide.toString(), "save it as UTF-8");
+        assertThatThrownBy(() -> TlsFiles.builder(authority).passwordFile(wide).read())
+                .hasMessageContainingAll(wide.toString(), "save it as UTF-8");
         Path together = file("together", first.key() + first.certificate());
         TlsFiles.of(together, together, authority);
     }

@@ -55,19 +55,18 @@ class KeyFormsTest {
         "rsa.pem, pkcs1.key, authority.pem, ''",
         "member.pem, sec1.key, authority.pem, ''",
         "ed25519.pem, ed25519.key, authority.pem, ''",
-        "member.der, sec1.der, authority.pem, ''",
+        "member.der, sec1.key, authority.pem, ''",
         "member.pem, aes.key, authority.pem, secret",
-        "member.pem, aes.der, authority.pem, secret",
+        "member.pem, aes-sha1.key, authority.pem, secret",
         "member.pem, des3.key, authority.pem, secret",
         "member.pem, pbes1.key, authority.pem, secret",
-        "member.pem, traditional.key, authority.pem, secret",
         "openssl.p12, openssl.p12, openssl.p12, secret",
         "legacy.p12, legacy.p12, authority.pem, secret",
         "no-password.p12, no-password.p12, authority.pem, ''",
         "keytool.p12, keytool.p12, trust.p12, secret",
         "keytool.jks, keytool.jks, trust.p12, secret",
-        "keytool.jceks, keytool.jceks, changeit.jks, secret",
-        "nss.p12, nss.p12, changeit.p12, secret",
+        "member.pem, ec.key, changeit.jks, changeit",
+        "nss.p12, nss.p12, trust.p12, secret",
         "pss.pem, pss.key, pss.pem, ''",
         "ed448.pem, ed448.key, ed448.pem, ''",
         "reversed.pem, reversed.pem, authority.pem, ''"
@@ -84,8 +83,7 @@ class KeyFormsTest {
     @CsvSource({"CRLF", "CR"})
     void asEditorsSaveThem(String lineEnd) throws Exception {
         UnaryOperator<String> saved = text -> '\ufeff' + text.replace("\n", lineEnd.equals("CR") ? "\r" : "\r\n");
-        String text = Files.readString(FIXTURES.resolve("traditional.key"))
-                + Files.readString(FIXTURES.resolve("member.pem"));
+        String text = Files.readString(FIXTURES.resolve("des3.key")) + Files.readString(FIXTURES.resolve("member.pem"));
         Path both = Files.writeString(directory.resolve("both"), saved.apply(text));
         use(both, both, both, Files.writeString(directory.resolve("password"), saved.apply("secret\n")));
     }

@@ -9,7 +9,6 @@ import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -83,7 +82,7 @@ class TlsCommandTest {
         Path file = folder.resolve("cluster.pem");
         Path savedOnWindows = folder.resolve("copy.pem");
         TlsFileGenerator.create(file);
-        Files.writeString(savedOnWindows, Files.readString(file).replace("\n", "\r\n"), StandardCharsets.UTF_16);
+        Files.writeString(savedOnWindows, '\ufeff' + Files.readString(file).replace("\n", "\r\n"));
         int port = Ports.free();
         String address = "127.0.0.1:" + port;
         try (Store store = Store.start(member -> {

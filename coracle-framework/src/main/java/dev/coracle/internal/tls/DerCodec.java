@@ -7,22 +7,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/**
- * Splits and joins DER elements (X.690), for the few key containers that the JDK has no parser for. Like the JDK, it also reads
- * BER's indefinite lengths.
- */
+/** Splits and joins DER elements (X.690), for the few key containers that the JDK has no parser for. */
 final class DerCodec {
     static final byte INTEGER = 2;
     static final byte OCTET_STRING = 4;
     static final byte SEQUENCE = 0x30;
-
-    /**
-     * The length value that represents BER's indefinite length. Such an element has no stated length, and its contents
-     * end at two zero bytes.
-     */
-    private static final int INDEFINITE = -1;
-
-    private static final int END_BYTES = 2;
 
     private DerCodec() {}
 
@@ -43,55 +32,19 @@ final class DerCodec {
         return contents;
     }
 
-    /** Returns the first element, including its tag and length, without any bytes that follow it. */
-    static byte[] first(byte[] bytes) throws IOException {
-        ByteBuffer in = ByteBuffer.wrap(bytes);
-        next(in);
-        return Arrays.copyOf(bytes, in.position());
-    }
-
+    /** Skips an element's tag and length, and returns its contents. */
     private static byte[] next(ByteBuffer in) throws IOException {
-        int length = header(in);
-        int start = in.position();
-        if (length == INDEFINITE) {
-            length = skipIndefinite(in) - start;
-        } else {
-            in.position(start + length);
-        }
-        byte[] contents = new byte[length];
-        in.get(start, contents);
-        return contents;
-    }
-
-    /** Skips contents of indefinite length and their end marker, and returns the offset of that marker. */
-    private static int skipIndefinite(ByteBuffer in) throws IOException {
-        for (int open = 1; open > 0; ) {
-            int length = header(in);
-            if (length == INDEFINITE) {
-                open++;
-            } else if (length == 0 && in.getShort(in.position() - END_BYTES) == 0) {
-                open--;
-            } else {
-                in.position(in.position() + length);
-            }
-        }
-        return in.position() - END_BYTES;
-    }
-
-    /** Reads a tag and returns the length after it. */
-    private static int header(ByteBuffer in) throws IOException {
         require(in, 2);
         int first = in.getShort() & 0xff;
-        if (first == 0x80) {
-            return INDEFINITE;
-        }
         int length = first < 0x80 ? first : 0;
         for (int i = 0x80; i < first; i++) {
             require(in, 1);
             length = length << 8 | (in.get() & 0xff);
         }
         require(in, length);
-        return length;
+        byte[] contents = new byte[length];
+        in.get(contents);
+        return contents;
     }
 
     private static void require(ByteBuffer in, int bytes) throws IOException {

@@ -1,13 +1,9 @@
 package dev.coracle.internal.tls;
 
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.math.BigInteger;
-import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +15,7 @@ import javax.crypto.spec.IvParameterSpec;
 import javax.crypto.spec.PBEKeySpec;
 import javax.crypto.spec.SecretKeySpec;
 
-/** Decrypts password-protected private keys. */
+/** Decrypts password-protected private keys in PKCS #8 form. */
 final class KeyDecryption {
     // The object identifiers from RFC 8018, as hexadecimal DER encodings without the tag and length.
     private static final String PBES2 = "2a864886f70d01050d";
@@ -33,26 +29,13 @@ final class KeyDecryption {
             "2a864886f70d020c", "SHA512/224",
             "2a864886f70d020d", "SHA512/256");
 
-    private static final List<Scheme> SCHEMES = List.of(
-            new Scheme("2a864886f70d0307", "DES-EDE3-CBC", "DESede", 24),
-            new Scheme("608648016503040102", "AES-128-CBC", "AES", 16),
-            new Scheme("608648016503040116", "AES-192-CBC", "AES", 24),
-            new Scheme("60864801650304012a", "AES-256-CBC", "AES", 32));
+    private static final Map<String, Scheme> SCHEMES = Map.of(
+            "2a864886f70d0307", new Scheme("DESede", 192),
+            "608648016503040102", new Scheme("AES", 128),
+            "608648016503040116", new Scheme("AES", 192),
+            "60864801650304012a", new Scheme("AES", 256));
 
-    private record Scheme(String oid, String opensslName, String algorithm, int keyBytes) {
-        static Scheme of(String id) throws NoSuchAlgorithmException {
-            return SCHEMES.stream()
-                    .filter(scheme -> scheme.oid.equals(id) || scheme.opensslName.equals(id))
-                    .findFirst()
-                    .orElseThrow(() -> new NoSuchAlgorithmException("the cipher must be AES or 3DES in CBC mode"));
-        }
-
-        byte[] decrypt(byte[] key, byte[] iv, byte[] data) throws GeneralSecurityException {
-            Cipher cipher = Cipher.getInstance(algorithm + "/CBC/PKCS5Padding");
-            cipher.init(Cipher.DECRYPT_MODE, new SecretKeySpec(key, 0, keyBytes, algorithm), new IvParameterSpec(iv));
-            return cipher.doFinal(data);
-        }
-    }
+    private record Scheme(String algorithm, int keyBits) {}
 
     private KeyDecryption() {}
 
@@ -80,7 +63,10 @@ final class KeyDecryption {
             throw new NoSuchAlgorithmException("the key derivation must be PBKDF2");
         }
         List<byte[]> encryption = DerCodec.split(parameters.get(1), 2);
-        Scheme scheme = Scheme.of(oid(encryption));
+        Scheme scheme = SCHEMES.get(oid(encryption));
+        if (scheme == null) {
+            throw new NoSuchAlgorithmException("the cipher must be AES or 3DES in CBC mode");
+        }
         // The PBKDF2 parameters are the salt, the iteration count, an optional one-byte key length, and an optional
         // digest algorithm.
         List<byte[]> inputs = DerCodec.split(derivation.get(1), 2);
@@ -91,25 +77,16 @@ final class KeyDecryption {
         }
         int iterations = new BigInteger(inputs.get(1)).intValue();
         SecretKey key = SecretKeyFactory.getInstance("PBKDF2WithHmac" + digest)
-                .generateSecret(new PBEKeySpec(password.toCharArray(), inputs.get(0), iterations, 8 * scheme.keyBytes));
-        return scheme.decrypt(key.getEncoded(), encryption.get(1), data);
+                .generateSecret(new PBEKeySpec(password.toCharArray(), inputs.get(0), iterations, scheme.keyBits));
+        Cipher cipher = Cipher.getInstance(scheme.algorithm + "/CBC/PKCS5Padding");
+        cipher.init(
+                Cipher.DECRYPT_MODE,
+                new SecretKeySpec(key.getEncoded(), scheme.algorithm),
+                new IvParameterSpec(encryption.get(1)));
+        return cipher.doFinal(data);
     }
 
     private static String oid(List<byte[]> algorithmIdentifier) {
         return HexFormat.of().formatHex(algorithmIdentifier.get(0));
-    }
-
-    /** Decrypts a PEM block with a DEK-Info header. The key is derived as by OpenSSL's EVP_BytesToKey. */
-    static byte[] traditional(String cipher, byte[] iv, byte[] data, String password) throws GeneralSecurityException {
-        Scheme scheme = Scheme.of(cipher);
-        MessageDigest md5 = MessageDigest.getInstance("MD5");
-        ByteArrayOutputStream key = new ByteArrayOutputStream();
-        while (key.size() < scheme.keyBytes) {
-            md5.update(password.getBytes(StandardCharsets.UTF_8));
-            byte[] block = md5.digest(Arrays.copyOf(iv, 8));
-            key.writeBytes(block);
-            md5.update(block);
-        }
-        return scheme.decrypt(key.toByteArray(), iv, data);
     }
 }

@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.List;
@@ -35,15 +34,17 @@ class KeyAndCertificateFileTest {
     @CsvSource({
         "aes.key, '', needs a password",
         "aes.key, wrong, password is wrong",
-        "traditional.key, wrong, password is wrong",
+        "traditional.key, secret, Convert it with openssl pkcs8",
+        "des3.key, wrong, password is wrong",
+        "sec1.der, '', It must be PEM",
         "openssl.p12, '', needs a password",
         "keytool.jks, wrong, password is wrong",
         "scrypt.key, secret, Convert it with openssl",
         "no-keys.p12, secret, Convert it to PEM",
         "openssl.p12, gr\u00fcn, needs one in ASCII",
         "nss.p12, wrong, password is wrong",
-        "keytool.jceks, wrong, password is wrong",
-        "two-passwords.jks, secret, password is wrong",
+        "keytool.jceks, secret, It must be PEM",
+        "two-passwords.jks, secret, Give both the same password",
         "trust.p12, wrong, password is wrong",
         "two-keys.jks, secret, holds several keys"
     })
@@ -67,9 +68,8 @@ class KeyAndCertificateFileTest {
         "streamed.p7b, ec.key, ''",
         "nss.p12, nss.p12, secret",
         "pss.pem, pss.key, ''",
-        "keytool.jceks, keytool.jceks, secret",
-        "two-passwords.jks, two-passwords.jks, another",
-        "no-password.p12, no-password.p12, secret"
+        "keytool.jks, keytool.jks, secret",
+        "no-password.p12, no-password.p12, ''"
     })
     void whatTheJdkReadsIsRead(String certificate, String key, String password) throws IOException {
         List<X509Certificate> certificates = read(certificate, password).certificates();
@@ -78,38 +78,42 @@ class KeyAndCertificateFileTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"changeit.jks", "changeit.p12", "keytool.jks"})
-    void authoritiesThatAreNotEncryptedNeedNoPassword(String name) throws IOException {
-        assertThat(read(name, "of the key").authorities())
+    @CsvSource({"changeit.jks, changeit", "changeit.p12, changeit", "keytool.jks, secret"})
+    void aStoreNeedsItsPasswordEvenIfItsCertificatesAreNotEncrypted(String name, String password) throws IOException {
+        assertThat(read(name, password).authorities())
                 .containsAll(read("authority.pem", "").certificates());
+        assertThatThrownBy(() -> read(name, "wrong")).hasMessageContainingAll(name, "password is wrong");
+        assertThatThrownBy(() -> read(name, "")).hasMessageContainingAll(name, "needs a password");
+    }
+
+    @Test
+    void aChangedStoreFailsItsIntegrityCheck() throws IOException {
+        byte[] bytes = Files.readAllBytes(fixture("keytool.jks"));
+        bytes[bytes.length - 30] ^= 1; // In the last certificate's signature.
+        assertThatThrownBy(() -> parse(bytes)).hasMessageContaining("the file is damaged");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"CERTIFICATE", "X.509 CERTIFICATE", "PKCS #7 SIGNED DATA", "CMS"})
-    void aBundleMayHaveAnyLabel(String label) throws IOException {
+    void aBundleMayHaveTheLabelsOfOtherTools(String label) throws IOException {
         String text = Files.readString(fixture("bundle.p7b")).replace("PKCS7", label);
         assertThat(parse(text.getBytes(StandardCharsets.US_ASCII)).authorities())
                 .hasSize(2);
     }
 
     @Test
-    void binaryCertificatesMayFollowEachOtherOrFormAPath() throws Exception {
+    void binaryCertificatesMayFollowEachOther() throws Exception {
         List<X509Certificate> chain = read("chained.pem", "").certificates();
         ByteArrayOutputStream joined = new ByteArrayOutputStream();
         for (X509Certificate certificate : chain) {
             joined.write(certificate.getEncoded());
         }
-        byte[] path =
-                CertificateFactory.getInstance("X.509").generateCertPath(chain).getEncoded("PkiPath");
-
         assertThat(parse(joined.toByteArray()).certificates()).hasSize(2).isEqualTo(chain);
-        assertThat(parse(path).certificates()).isEqualTo(chain);
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"sec1.der", "aes.der", "openssl.p12"})
-    void aLineEndMayFollowABinaryFile(String name) throws IOException {
-        byte[] bytes = Files.readAllBytes(fixture(name));
+    @Test
+    void aLineEndMayFollowAKeyStore() throws IOException {
+        byte[] bytes = Files.readAllBytes(fixture("openssl.p12"));
         byte[] longer = Arrays.copyOf(bytes, bytes.length + 1);
         longer[bytes.length] = '\n';
         assertThat(parse(longer).key()).isEqualTo(parse(bytes).key());
@@ -137,17 +141,7 @@ class KeyAndCertificateFileTest {
 
     @Tag("slow")
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "sec1.key",
-                "sec1.der",
-                "aes.der",
-                "traditional.key",
-                "member.der",
-                "no-password.p12",
-                "streamed.p7b",
-                "keytool.jks"
-            })
+    @ValueSource(strings = {"sec1.key", "aes-sha1.key", "member.der", "no-password.p12", "streamed.p7b", "keytool.jks"})
     void damagedFilesAreReadOrRefusedByName(String name) throws IOException {
         Mutations mutations = new Mutations(name, 1);
         byte[] sound = Files.readAllBytes(fixture(name));
