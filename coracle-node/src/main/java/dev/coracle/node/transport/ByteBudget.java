@@ -79,6 +79,10 @@ public final class ByteBudget {
         return used;
     }
 
+    private synchronized double fill() {
+        return (double) used / size;
+    }
+
     private synchronized long limit(Share share) {
         return Math.max(GUARANTEED_BYTES, (size - used + share.held) / 4);
     }
@@ -250,6 +254,11 @@ public final class ByteBudget {
         /** Returns the size of the shared memory budget, minus the bytes that all its other users have acquired. */
         public long leftByOthers() {
             return budget == null ? Long.MAX_VALUE : budget.leftByOthers(this);
+        }
+
+        /** Returns the fraction of the shared memory budget that all its users together have acquired. */
+        public double budgetFill() {
+            return budget == null ? 0 : budget.fill();
         }
 
         /** Returns how many more bytes this share may take at present. */

@@ -221,6 +221,16 @@ public final class EffectMemoryLimits implements AutoCloseable {
     }
 
     /**
+     * Returns whether idempotency keys fill less than the given fraction of the group's limit, and of the budget that
+     * the host's groups share. The group's limit alone is not enough, because the limits of many groups add up to
+     * almost the whole budget. The shared budget is ignored while the group has too few keys to be charged to it.
+     */
+    boolean keysFillLessThan(double fraction) {
+        return keys.fill() < fraction
+                && (givenBytes > 0 || !chargesKeys() || keys.charge.share.budgetFill() < fraction);
+    }
+
+    /**
      * Stops charging the memory of expired idempotency keys to the host's shared budget, so that other groups can use
      * that part of the budget.
      */

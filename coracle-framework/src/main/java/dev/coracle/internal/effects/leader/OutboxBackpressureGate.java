@@ -12,6 +12,7 @@ import dev.coracle.internal.state.LogFormat;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,12 @@ import org.jspecify.annotations.Nullable;
  * refuses them while the pending effects exceed a memory limit.
  */
 public final class OutboxBackpressureGate implements CommandAdmissionGate {
+    /** The default lifetime of an idempotency key while memory is plentiful. It outlasts an outage. */
+    private static final long LONG_KEY_MILLIS = TimeUnit.DAYS.toMillis(1);
+
+    /** The fraction of their memory that keys may fill before new ones get the shorter default lifetime. */
+    private static final double LONG_KEYS_FILL = 0.25;
+
     private final EffectState state;
     private final EffectEnablementPolicy beginPolicy;
     private final GroupDeletionFence deletionFence;
@@ -28,6 +35,7 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
     private final Clock wallClock;
     private final EntryTimestampClock clock;
     private final long keepKeysMillis;
+    private final boolean isKeepKeysGiven;
     private final boolean isNative;
     private final boolean leaderDecides;
 
@@ -56,6 +64,7 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
         wallClock = proposals.timing().clock();
         clock = proposals.clock();
         keepKeysMillis = settings.keepKeys.toMillis();
+        isKeepKeysGiven = settings.keepKeysGiven;
         isNative = format instanceof CoracleLogFormat;
         leaderDecides = settings.deciding() != null;
         maxProposalBytes =
@@ -143,7 +152,11 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
     }
 
     private byte[] entryOf(byte[] data, long nowMillis) {
-        return hasKey(data) ? EffectLogEntry.Keyed.withExpiry(data, nowMillis + keepKeysMillis) : data;
+        return hasKey(data) ? EffectLogEntry.Keyed.withExpiry(data, nowMillis + keyLifetimeMillis()) : data;
+    }
+
+    private long keyLifetimeMillis() {
+        return !isKeepKeysGiven && limits.keysFillLessThan(LONG_KEYS_FILL) ? LONG_KEY_MILLIS : keepKeysMillis;
     }
 
     /**

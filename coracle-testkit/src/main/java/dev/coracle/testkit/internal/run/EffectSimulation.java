@@ -115,7 +115,7 @@ public final class EffectSimulation implements SeededSimulationRun {
                 random.nextInt(15),
                 random.nextInt(4) == 0 ? 1 : 0,
                 isTight ? TIGHT_BYTES : 0,
-                rules.keepsKeys() ? Duration.ofDays(1) : Duration.ofMillis(300));
+                rules.keepsKeys() ? null : Duration.ofMillis(300));
         ReplicaPlacementScenario trial = places ? new ReplicaPlacementScenario(random.split()) : null;
         shape = layout.shards() == 0
                 ? new SingleGroupOutboxFixture(processes, choices, random.split())

@@ -95,8 +95,8 @@ final class MultiGroupOutboxFixture implements OutboxClusterFixture {
                         .commandCheck(EffectCommand::check)
                         .snapshotEntries(choices.snapshotEntries())
                         .catchUpEntries(choices.catchUpEntries())
-                        .effectsSince(plain ? 0 : choices.since())
-                        .keepKeys(choices.keepKeys());
+                        .effectsSince(plain ? 0 : choices.since());
+        type = choices.keepKeys() == null ? type : type.keepKeys(choices.keepKeys());
         type = placement == null ? type : placement.withReplicas(type);
         return choices.maxEffectBytes() == 0 ? type : type.maxEffectBytes(choices.maxEffectBytes());
     }

@@ -12,10 +12,11 @@ import dev.coracle.testkit.internal.world.SimProcess;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
 
 /** The cluster of an {@link EffectSimulation}, which consists of either standalone members or multi-group hosts. */
 interface OutboxClusterFixture {
-    /** The settings that were randomly chosen for a run. A limit of 0 means the default limit. */
+    /** The settings that were randomly chosen for a run. A limit of 0 or null means the default. */
     record Choices(
             EffectCountingStateMachine.Rules rules,
             SimulatedEventConsumer receiver,
@@ -24,7 +25,7 @@ interface OutboxClusterFixture {
             int catchUpEntries,
             int since,
             long maxEffectBytes,
-            Duration keepKeys) {}
+            @Nullable Duration keepKeys) {}
 
     SimulatedDeployment<?, ?> cluster();
 

@@ -45,9 +45,11 @@ final class SingleGroupOutboxFixture implements OutboxClusterFixture {
                     .heartbeatTicks(3)
                     .applicationVersion(choices.since())
                     .effectsSince(choices.since())
-                    .keepKeys(choices.keepKeys())
                     .publisher(
                             EffectCountingStateMachine.TOPIC, choices.receiver().publisherOf(host));
+            if (choices.keepKeys() != null) {
+                builder.keepKeys(choices.keepKeys());
+            }
             return choices.maxEffectBytes() == 0 ? builder : builder.maxEffectBytes(choices.maxEffectBytes());
         });
         if (choices.onDisk()) {
