@@ -1,4 +1,4 @@
-# Nightly backups of the store in store-kubernetes.yaml, kept for two weeks. For another cluster, change MEMBERS and the pod's
+# Nightly backups of the store in store-kubernetes.yaml, kept for two weeks. For another cluster, change MEMBERS, the Secret and the pod's
 # label, which its network policy must admit. Set `image` to the cluster's version of Coracle.
 # The backups are compressed: run `gunzip FILE.backup.gz` before you restore or inspect one.
 
@@ -43,8 +43,8 @@ spec:
               env:
                 - {name: MEMBERS, value: "store-0.store:60061,store-1.store:60061,store-2.store:60061"}
                 - {name: FOLDER, value: /backups}
-                # Enable this variable if the store uses TLS.
-                #- {name: CORACLE_TLS_FILE, value: /tls/cluster.pem}
+                # For a cluster without TLS, remove this variable, and the volume tls and its mount.
+                - {name: CORACLE_TLS_FILE, value: /tls/cluster.pem}
                 # Keeps the JVM's warnings out of the standard output, which carries the backup.
                 - {name: JAVA_TOOL_OPTIONS, value: "-Xlog:all=off:stdout -Xlog:all=warning:stderr"}
               # For S3, add its tool to the image, pipe into `aws s3 cp - s3://BUCKET/unfinished`, and rename with `aws s3 mv`.
@@ -76,4 +76,4 @@ spec:
             - name: backups
               persistentVolumeClaim: {claimName: store-backups}
             - name: tls
-              secret: {secretName: store-tls, optional: true, defaultMode: 0440}
+              secret: {secretName: store-tls, defaultMode: 0440}

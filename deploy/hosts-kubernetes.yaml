@@ -1,5 +1,11 @@
 # A cluster with one host per pod; see docs/guide/kubernetes-hosts.md. Set `image` to your own application: Spring Boot with
 # coracle-spring-boot-starter, Actuator, a web server on port 8080, and GroupType beans with replicas(3).
+#
+# The pods start only when their Secret exists:
+#   coracle tls init cluster.pem && kubectl create secret generic shop-tls --from-file=cluster.pem
+#
+# Do not apply this file to a cluster that runs without TLS, because a rolling update cannot enable TLS. To upgrade such a cluster,
+# keep its manifest, and add the variable CORACLE_INSECURE: "true" before you change the image. That also survives a rollback.
 
 # The hosts' DNS names. They must resolve for unready pods too, because a host is ready only after it has found the others.
 apiVersion: v1
@@ -23,7 +29,7 @@ spec:
   ports:
     - {name: web, port: 8080}
 ---
-# Without TLS, anyone who can reach the hosts' port is trusted. Admit only the hosts, and pods with the label shop-client: "true".
+# The hosts' port admits only the hosts, and pods with the label shop-client: "true".
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -52,6 +58,16 @@ spec:
   selector:
     matchLabels: {app: shop}
 ---
+# Restarted pods get new IP addresses, so Java must cache DNS results only briefly. These are security properties, which -D cannot set.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: shop-java
+data:
+  dns.properties: |
+    networkaddress.cache.ttl=2
+    networkaddress.cache.negative.ttl=2
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -72,9 +88,9 @@ spec:
     metadata:
       labels: {app: shop}
     spec:
-      # The host waits up to 20 seconds for its running tasks (coracle.host.task-handover-timeout), and transfers its
-      # leaderships. Spring then completes its requests for up to 30 seconds, and closes the host.
-      terminationGracePeriodSeconds: 80
+      # After the preStop hook, the host waits up to 20 seconds for its running tasks (coracle.host.task-handover-timeout), and
+      # transfers its leaderships. Spring then completes its requests for up to 30 seconds, and closes the host.
+      terminationGracePeriodSeconds: 85
       # The environment variables of services whose names begin with "coracle" would be mistaken for settings.
       enableServiceLinks: false
       # Spread the hosts, because the failure of a node with two hosts can cost a group its majority.
@@ -110,9 +126,7 @@ spec:
             - name: POD
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
-            # For TLS, create the Secret and enable this variable before the first start:
-            #   coracle tls init cluster.pem && kubectl create secret generic shop-tls --from-file=cluster.pem
-            #- {name: CORACLE_TLS_FILE, value: /tls/cluster.pem}
+            - {name: CORACLE_TLS_FILE, value: /tls/cluster.pem}
             - name: NAMESPACE
               valueFrom:
                 fieldRef: {fieldPath: metadata.namespace}
@@ -129,10 +143,11 @@ spec:
             #  valueFrom:
             #    fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}
             - {name: MANAGEMENT_ENDPOINT_HEALTH_PROBES_ENABLED, value: "true"}
-            # Restarted pods get new IP addresses, so Java must cache DNS results only briefly.
+            # The default since Spring Boot 3.4.
+            - {name: SERVER_SHUTDOWN, value: graceful}
             # With less than 2 GiB or two CPUs, Java may default to the Serial collector, which pauses the process for a whole collection.
             - name: JAVA_TOOL_OPTIONS
-              value: -Xmx1g -XX:+UseG1GC -Dsun.net.inetaddr.ttl=2 -Dsun.net.inetaddr.negative.ttl=2
+              value: -Xmx1g -XX:+UseG1GC -Djava.security.properties=/etc/shop-java/dns.properties
           ports:
             - {name: raft, containerPort: 60061}
             - {name: web, containerPort: 8080}
@@ -149,6 +164,10 @@ spec:
           readinessProbe:
             httpGet: {path: /actuator/health/readiness, port: web}
             timeoutSeconds: 5
+          # Keeps the pod serving while Kubernetes takes it out of its Service. Needs Kubernetes 1.30.
+          lifecycle:
+            preStop:
+              sleep: {seconds: 5}
           # There is no CPU limit, because throttling would delay heartbeats.
           # The memory is the heap plus 1 GiB, which covers 256 entity shards; see docs/guide/sizing.md.
           resources:
@@ -161,9 +180,12 @@ spec:
             - {name: data, mountPath: /data}
             # Do not use subPath, which would hide updates of the Secret.
             - {name: tls, mountPath: /tls, readOnly: true}
+            - {name: java, mountPath: /etc/shop-java, readOnly: true}
       volumes:
+        - name: java
+          configMap: {name: shop-java}
         - name: tls
-          secret: {secretName: shop-tls, optional: true, defaultMode: 0440}
+          secret: {secretName: shop-tls, defaultMode: 0440}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -1,4 +1,13 @@
 # A memstore of three members. Build the image with `mvn -Pimage package`, and set `image` to its location in your registry.
+#
+# The pods start only when their Secret exists:
+#   coracle tls init cluster.pem && kubectl create secret generic coracle-tls --from-file=cluster.pem
+#
+# Do not apply this file to a cluster that runs without TLS, because a rolling update cannot enable TLS. To upgrade such a cluster,
+# keep its manifest, and add the variable CORACLE_INSECURE: "true" before you change the image. That also survives a rollback.
+#
+# The web port has no authentication, so it serves only probes, metrics and a read-only status page. To open the data API (/store) and
+# the other routes, enable CORACLE_INSECURE below. Every pod that the network policy admits can then change the data and the members.
 
 # The members' DNS names. They must resolve for unready pods too, because a member is ready only after it has found the others.
 apiVersion: v1
@@ -22,7 +31,7 @@ spec:
   ports:
     - {name: web, port: 8001}
 ---
-# Without TLS, anyone who can reach the members' port is trusted as a member.
+# Admits only the members, and pods with the label coracle-client: "true", such as the job in backup-kubernetes.yaml.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -34,13 +43,8 @@ spec:
     - from:
         - podSelector:
             matchLabels: {app: coracle}
-        # Admits the job in backup-kubernetes.yaml.
         - podSelector:
             matchLabels: {coracle-client: "true"}
-      ports:
-        - {port: 60061}
-    - ports:
-        - {port: 8001}
 ---
 # A node drain may evict only one member at a time, because two of the three must keep running.
 apiVersion: policy/v1
@@ -69,8 +73,8 @@ spec:
     metadata:
       labels: {app: coracle}
     spec:
-      # A member needs a few seconds to transfer its leadership, complete its requests and close its log.
-      terminationGracePeriodSeconds: 30
+      # After the preStop hook, a member needs a few seconds to transfer its leadership, complete its requests and close its log.
+      terminationGracePeriodSeconds: 35
       # Spread the members, because members on the same node fail together.
       topologySpreadConstraints:
         - maxSkew: 1
@@ -93,9 +97,9 @@ spec:
             - name: POD_NAME
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
-            # For TLS, create the Secret and enable this variable before the first start:
-            #   coracle tls init cluster.pem && kubectl create secret generic coracle-tls --from-file=cluster.pem
-            #- {name: CORACLE_TLS_FILE, value: /tls/cluster.pem}
+            - {name: CORACLE_TLS_FILE, value: /tls/cluster.pem}
+            # Opens the whole web API. The members still use TLS among themselves.
+            #- {name: CORACLE_INSECURE, value: "true"}
             # With less than 2 GiB or two CPUs, Java may default to the Serial collector, which pauses the process for a whole collection.
             - {name: JAVA_TOOL_OPTIONS, value: "-XX:+UseG1GC"}
           args:
@@ -114,6 +118,10 @@ spec:
           readinessProbe:
             httpGet: {path: /health/ready, port: web}
             timeoutSeconds: 5
+          # Keeps the pod serving while Kubernetes takes it out of its Service. Needs Kubernetes 1.30.
+          lifecycle:
+            preStop:
+              sleep: {seconds: 5}
           # Java uses a quarter of the memory for its heap. There is no CPU limit, because throttling would delay heartbeats.
           resources:
             requests: {cpu: 500m, memory: 1Gi}
@@ -127,7 +135,7 @@ spec:
             - {name: tls, mountPath: /tls, readOnly: true}
       volumes:
         - name: tls
-          secret: {secretName: coracle-tls, optional: true, defaultMode: 0440}
+          secret: {secretName: coracle-tls, defaultMode: 0440}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -1,5 +1,12 @@
 # A store of three members; see docs/guide/kubernetes.md. Build the image with `mvn -Pimage package`, and set `image` to its
 # location in your registry.
+#
+# The pods start only when their Secret exists:
+#   coracle tls init cluster.pem && kubectl create secret generic store-tls --from-file=cluster.pem
+#
+# Do not apply this file to a cluster that runs without TLS, because a rolling update cannot enable TLS. To upgrade such a cluster,
+# keep its manifest, and add the variable CORACLE_INSECURE: "true" before you change the image. That also survives a rollback.
+# A cluster with TLS needs that variable too, as long as it serves etcd's API at an http URL.
 
 # The members' DNS names. They must resolve for unready pods too, because a member is ready only after it has found the others.
 apiVersion: v1
@@ -13,7 +20,7 @@ spec:
   ports:
     - {name: raft, port: 60061}
 ---
-# Routes etcd clients and the status page to any ready member.
+# Routes etcd clients and the read-only status page to any ready member.
 apiVersion: v1
 kind: Service
 metadata:
@@ -24,7 +31,7 @@ spec:
     - {name: etcd, port: 2379}
     - {name: web, port: 8001}
 ---
-# Without TLS, anyone who can reach a port is trusted. Admit only the members, and pods with the label store-client: "true".
+# Admits only the members, and pods with the label store-client: "true".
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -67,8 +74,8 @@ spec:
     metadata:
       labels: {app: coracle-store}
     spec:
-      # A member needs a few seconds to transfer its leadership, complete its requests and close its log.
-      terminationGracePeriodSeconds: 30
+      # After the preStop hook, a member needs a few seconds to transfer its leadership, complete its requests and close its log.
+      terminationGracePeriodSeconds: 35
       # The environment variables of services whose names begin with "coracle" would be mistaken for misspelled options.
       enableServiceLinks: false
       # Spread the members, because members on the same node fail together.
@@ -93,9 +100,7 @@ spec:
             - name: POD
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
-            # For TLS, create the Secret and enable this variable before the first start:
-            #   coracle tls init cluster.pem && kubectl create secret generic store-tls --from-file=cluster.pem
-            #- {name: CORACLE_TLS_FILE, value: /tls/cluster.pem}
+            - {name: CORACLE_TLS_FILE, value: /tls/cluster.pem}
             - name: NAMESPACE
               valueFrom:
                 fieldRef: {fieldPath: metadata.namespace}
@@ -109,8 +114,8 @@ spec:
             - --founders=store-0.$(DOMAIN):60061,store-1.$(DOMAIN):60061,store-2.$(DOMAIN):60061
             - --raft-address=0.0.0.0:60061
             - --advertise-address=$(POD).$(DOMAIN):60061
-            - --listen-client-urls=http://0.0.0.0:2379
-            - --advertise-client-urls=http://$(POD).$(DOMAIN):2379
+            - --listen-client-urls=https://0.0.0.0:2379
+            - --advertise-client-urls=https://$(POD).$(DOMAIN):2379
             - --web-server=0.0.0.0:8001
             - --data-directory=/data
           ports:
@@ -124,6 +129,10 @@ spec:
           readinessProbe:
             httpGet: {path: /health/ready, port: web}
             timeoutSeconds: 5
+          # Keeps the pod serving while Kubernetes takes it out of its Service. Needs Kubernetes 1.30.
+          lifecycle:
+            preStop:
+              sleep: {seconds: 5}
           # There is no CPU limit, because throttling would delay heartbeats.
           resources:
             requests: {cpu: 500m, memory: 1536Mi}
@@ -137,7 +146,7 @@ spec:
             - {name: tls, mountPath: /tls, readOnly: true}
       volumes:
         - name: tls
-          secret: {secretName: store-tls, optional: true, defaultMode: 0440}
+          secret: {secretName: store-tls, defaultMode: 0440}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -3,13 +3,16 @@ package dev.coracle.cli;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.BeforeEach;
+import java.io.PrintWriter;
+import java.io.File;
+import io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.NettyChannelBuilder;
 import dev.coracle.etcd.internal.call.BytesMarshaller;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Jvm;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
-import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor.MethodType;
@@ -46,7 +49,7 @@ import org.yaml.snakeyaml.Yaml;
 
 /**
  * Runs the members that the files in {@code deploy} describe, by the commands in these files. Each member has an address of
- * 127.0.0.0/8 to itself, as it would have in a container; the names in the commands lead there. Two paths and the wildcard
+ * 127.0.0.0/8 to itself, as it would have in a container; the names in the commands lead there. The paths and the wildcard
  * address are replaced in the commands, since the members share this machine.
  */
 @Tag("long")
@@ -61,6 +64,13 @@ class DeploymentTest {
             HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(2)).build();
     private final List<String> written = new ArrayList<>();
     private int lastAddress;
+
+    @BeforeEach
+    void createTheSecret() {
+        PrintWriter out = new PrintWriter(System.out, true, ISO_8859_1);
+        assertThat(Main.run(out, out, "tls", "init", root.resolve("cluster.pem").toString()))
+                .isZero();
+    }
 
     @AfterEach
     void killWhatIsLeft() {
@@ -165,7 +175,13 @@ class DeploymentTest {
         for (String name : List.of("1.backup.gz", "2.backup.gz")) {
             Files.setLastModifiedTime(Files.createFile(folder.resolve(name)), FileTime.fromMillis(0));
         }
-        List<String> command = new ArrayList<>(List.of("env", "FOLDER=" + folder, "MEMBERS=" + member.host + ":60061"));
+        List<String> command = new ArrayList<>(List.of("env", "-u", "CORACLE_TLS_FILE"));
+        for (Object entry : (List<?>) container.get("env")) {
+            if (entry instanceof Map<?, ?> variable && variable.get("name").toString().startsWith("CORACLE_")) {
+                command.add(variable.get("name") + "=" + member.onThisMachine(variable.get("value").toString()));
+            }
+        }
+        command.addAll(List.of("FOLDER=" + folder, "MEMBERS=" + member.host + ":60061"));
         ((List<?>) container.get("command")).forEach(word -> command.add(word.toString()));
         Path log = root.resolve("backup.log");
 
@@ -237,14 +253,17 @@ class DeploymentTest {
     }
 
     /** Calls etcd's key-value service with short texts as the request's first fields, and returns the response if it succeeds. */
-    private static Optional<String> callEtcd(Member member, String method, String... fields) {
+    private Optional<String> callEtcd(Member member, String method, String... fields) throws IOException {
         StringBuilder request = new StringBuilder();
         for (int i = 0; i < fields.length; i++) {
             request.append((char) ((i + 1) << 3 | 2))
                     .append((char) fields[i].length())
                     .append(fields[i]);
         }
-        ManagedChannel channel = Grpc.newChannelBuilder(member.address + ":2379", InsecureChannelCredentials.create())
+        File secret = root.resolve("cluster.pem").toFile();
+        ManagedChannel channel = NettyChannelBuilder.forAddress(member.address, 2379)
+                .sslContext(GrpcSslContexts.forClient().keyManager(secret, secret).trustManager(secret).build())
+                .overrideAuthority("localhost")
                 .build();
         try {
             ClientCall<byte[], byte[]> call = channel.newCall(
@@ -432,11 +451,11 @@ class DeploymentTest {
         /** Runs a command in the place of this container. */
         Process run(Path log, List<String> words) throws IOException {
             ProcessBuilder builder = new ProcessBuilder(words);
-            builder.environment().putAll(environment);
+            environment.forEach((name, value) -> builder.environment().put(name, onThisMachine(value)));
             String programs = root + ":" + System.getProperty("java.home") + "/bin:";
             builder.environment().merge("PATH", programs, (inherited, added) -> added + inherited);
             String options = String.join(" ", Jvm.small().options())
-                    + " -Dsun.net.inetaddr.ttl=0 -Dsun.net.inetaddr.negative.ttl=0 -Djdk.net.hosts.file=";
+                    + " -Djdk.net.hosts.file=";
             builder.environment().put("JAVA_TOOL_OPTIONS", options + root.resolve("hosts"));
             return builder.redirectErrorStream(true)
                     .redirectOutput(log.toFile())
@@ -444,7 +463,7 @@ class DeploymentTest {
         }
 
         private String onThisMachine(String word) {
-            return word.replace("0.0.0.0", address).replace("/data", data.toString());
+            return word.replace("0.0.0.0", address).replace("/data", data.toString()).replace("/tls/", root + "/");
         }
 
         void kill() {

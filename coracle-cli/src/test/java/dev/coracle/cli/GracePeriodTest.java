@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class GracePeriodTest {
     private static final Pattern SETTING =
             Pattern.compile("(?m)^ +(?:stop_grace_period|terminationGracePeriodSeconds): (\\d+)s?$");
+    private static final Pattern PRE_STOP = Pattern.compile("preStop:\\s+sleep: \\{seconds: ([1-9]\\d*)}");
 
     /** Covers a leadership transfer, and the 5 s each for web requests, the state machine, a snapshot and callbacks. */
     private static final Duration CLOSE = Duration.ofSeconds(30);
@@ -37,10 +38,17 @@ class GracePeriodTest {
                 .isGreaterThanOrEqualTo(tasks.plus(SPRING_REQUESTS).plus(CLOSE));
     }
 
+    /** Returns the time from SIGTERM to SIGKILL. */
     private static Duration gracePeriod(String file) throws IOException {
-        Matcher setting =
-                SETTING.matcher(Files.readString(Path.of(System.getProperty("coracle.root"), "deploy", file)));
+        String text = Files.readString(Path.of(System.getProperty("coracle.root"), "deploy", file));
+        Matcher setting = SETTING.matcher(text);
+        Matcher hook = PRE_STOP.matcher(text);
         assertThat(setting.find()).as("%s sets a grace period", file).isTrue();
-        return Duration.ofSeconds(Long.parseLong(setting.group(1)));
+        boolean hasHook = hook.find();
+        assertThat(hasHook)
+                .as("the pods of %s keep serving while Kubernetes takes them out of their Service", file)
+                .isEqualTo(file.endsWith("kubernetes.yaml"));
+        return Duration.ofSeconds(Long.parseLong(setting.group(1)))
+                .minusSeconds(hasHook ? Long.parseLong(hook.group(1)) : 0);
     }
 }
