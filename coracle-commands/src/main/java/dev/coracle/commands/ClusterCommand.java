@@ -419,7 +419,7 @@ public final class ClusterCommand implements Runnable {
             out.printf("member %s, last at %s%n", Long.toUnsignedString(survivor.id()), survivor.address());
             out.printf("members of its cluster: %s%n", members);
             out.printf(
-                    "its last entry: term %s, index %d%n",
+                    "its last entry: term %s, index %s%n",
                     Long.toUnsignedString(survivor.last().term()),
                     survivor.last().index());
             survivor.lastEvent().ifPresent(new LastSurvivingEventPrinter(out, options.publishes()));

@@ -448,12 +448,12 @@ final class MembershipCommands {
                 ClusterConnectionOptions.member(client, id);
                 return groups.forEach(cluster, id, out, (hosts, group) -> {
                     long index = ClusterConnectionOptions.await(hosts.snapshot(group, id));
-                    out.printf("%s: %s has a snapshot at %d%n", group, ClusterStatusFormatter.hostName(id), index);
+                    out.printf("%s: %s has a snapshot at %s%n", group, ClusterStatusFormatter.hostName(id), index);
                     return true;
                 });
             }
             long index = ClusterConnectionOptions.await(client.snapshot(ClusterConnectionOptions.member(client, id)));
-            out.printf("%s has a snapshot at %d%n", ClusterStatusFormatter.name(id), index);
+            out.printf("%s has a snapshot at %s%n", ClusterStatusFormatter.name(id), index);
             return 0;
         }
     }
