@@ -542,7 +542,7 @@
 
     <!--
       Publishes on Maven Central with a key of gpg and the token of the server `central` in Maven's settings:
-      `mvn deploy -Prelease,publish -DskipTests -Dcoracle.url=https://...`. With -DskipUpload the bundle is only built.
+      `mvn deploy -Prelease,publish -DskipTests -Drevision=1.2.3 -Dcoracle.url=https://...`. With -DskipUpload the bundle is only built.
     -->
     <profile>
       <id>publish</id>
@@ -584,6 +584,8 @@
             <version>0.12.0</version>
             <extensions>true</extensions>
             <configuration>
+              <!-- Only MD5 and SHA-1, because Maven Central limits the number of files that a publisher uploads each month. -->
+              <checksums>required</checksums>
               <excludeArtifacts>
                 <excludeArtifact>coracle-parent</excludeArtifact>
                 <excludeArtifact>coracle-test-support</excludeArtifact>
