@@ -3,11 +3,6 @@ package dev.coracle.cli;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.BeforeEach;
-import java.io.PrintWriter;
-import java.io.File;
-import io.grpc.netty.GrpcSslContexts;
-import io.grpc.netty.NettyChannelBuilder;
 import dev.coracle.etcd.internal.call.BytesMarshaller;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Jvm;
@@ -17,7 +12,11 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
+import io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.NettyChannelBuilder;
+import java.io.File;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -42,6 +41,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -177,8 +177,10 @@ class DeploymentTest {
         }
         List<String> command = new ArrayList<>(List.of("env", "-u", "CORACLE_TLS_FILE"));
         for (Object entry : (List<?>) container.get("env")) {
-            if (entry instanceof Map<?, ?> variable && variable.get("name").toString().startsWith("CORACLE_")) {
-                command.add(variable.get("name") + "=" + member.onThisMachine(variable.get("value").toString()));
+            if (entry instanceof Map<?, ?> variable
+                    && variable.get("name").toString().startsWith("CORACLE_")) {
+                command.add(variable.get("name") + "="
+                        + member.onThisMachine(variable.get("value").toString()));
             }
         }
         command.addAll(List.of("FOLDER=" + folder, "MEMBERS=" + member.host + ":60061"));
@@ -262,7 +264,10 @@ class DeploymentTest {
         }
         File secret = root.resolve("cluster.pem").toFile();
         ManagedChannel channel = NettyChannelBuilder.forAddress(member.address, 2379)
-                .sslContext(GrpcSslContexts.forClient().keyManager(secret, secret).trustManager(secret).build())
+                .sslContext(GrpcSslContexts.forClient()
+                        .keyManager(secret, secret)
+                        .trustManager(secret)
+                        .build())
                 .overrideAuthority("localhost")
                 .build();
         try {
@@ -454,8 +459,7 @@ class DeploymentTest {
             environment.forEach((name, value) -> builder.environment().put(name, onThisMachine(value)));
             String programs = root + ":" + System.getProperty("java.home") + "/bin:";
             builder.environment().merge("PATH", programs, (inherited, added) -> added + inherited);
-            String options = String.join(" ", Jvm.small().options())
-                    + " -Djdk.net.hosts.file=";
+            String options = String.join(" ", Jvm.small().options()) + " -Djdk.net.hosts.file=";
             builder.environment().put("JAVA_TOOL_OPTIONS", options + root.resolve("hosts"));
             return builder.redirectErrorStream(true)
                     .redirectOutput(log.toFile())
@@ -463,7 +467,9 @@ class DeploymentTest {
         }
 
         private String onThisMachine(String word) {
-            return word.replace("0.0.0.0", address).replace("/data", data.toString()).replace("/tls/", root + "/");
+            return word.replace("0.0.0.0", address)
+                    .replace("/data", data.toString())
+                    .replace("/tls/", root + "/");
         }
 
         void kill() {
