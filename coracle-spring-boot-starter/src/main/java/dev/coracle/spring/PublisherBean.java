@@ -12,8 +12,7 @@ import java.util.concurrent.CompletionStage;
  * {@code RaftHost} bean, because those are created later.
  *
  * <p>Publishing starts in the lifecycle phase {@code Integer.MAX_VALUE - 1}, so a {@code SmartLifecycle} that subscribes
- * to the events needs a lower phase. The property {@code coracle.publishers.start} selects an earlier or later start.
- * Publishing ends when the application context begins to close.
+ * to the events needs a lower phase. Publishing ends when the application context begins to close.
  *
  * @param <T> the event type of the topic
  */

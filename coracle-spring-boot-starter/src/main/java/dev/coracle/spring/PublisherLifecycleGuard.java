@@ -2,7 +2,6 @@ package dev.coracle.spring;
 
 import dev.coracle.effects.Event;
 import dev.coracle.effects.Publisher;
-import dev.coracle.spring.PublisherProperties.Start;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -15,15 +14,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
-import org.springframework.beans.factory.SmartInitializingSingleton;
-import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Import;
-import org.springframework.context.event.ApplicationContextEvent;
 import org.springframework.context.event.ContextClosedEvent;
-import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.core.Ordered;
 
 /**
@@ -31,32 +26,22 @@ import org.springframework.core.Ordered;
  * report success without delivering anything, which would lose events. For example, Spring's {@code publishEvent}
  * returns normally if no listener is registered.
  */
-@EnableConfigurationProperties(PublisherProperties.class)
 @Import(ApplicationStateReporter.class)
 final class PublisherLifecycleGuard
-        implements SmartLifecycle,
-                ApplicationListener<ApplicationContextEvent>,
-                SmartInitializingSingleton,
-                Ordered,
-                DisposableBean {
+        implements SmartLifecycle, ApplicationListener<ContextClosedEvent>, Ordered, DisposableBean {
     private static final Logger LOGGER = LoggerFactory.getLogger(PublisherLifecycleGuard.class);
 
     private final ConfigurableApplicationContext context;
-    private final Start start;
     private final AtomicBoolean overdue = new AtomicBoolean();
     private final AtomicInteger stops = new AtomicInteger();
     private volatile CountDownLatch started = new CountDownLatch(1);
     private volatile boolean closed;
 
-    /** The wait after which a warning is logged. With {@link Start#BEANS_CREATED}, publishing begins instead. */
+    /** The wait after which a warning is logged. */
     volatile Duration patience = Duration.ofSeconds(10);
 
-    PublisherLifecycleGuard(ConfigurableApplicationContext context, PublisherProperties properties) {
+    PublisherLifecycleGuard(ConfigurableApplicationContext context) {
         this.context = context;
-        start = properties.start();
-        if (start == Start.BEANS_CREATED) {
-            context.addApplicationListener(new SpringEventDetector());
-        }
     }
 
     /** Wraps a publisher bean so that it is called only between the application's startup and shutdown. */
@@ -66,40 +51,22 @@ final class PublisherLifecycleGuard
 
     private <T> CompletionStage<?> publish(Publisher<T> bean, List<Event<T>> events) throws Exception {
         int stopsBefore = stops.get();
-        boolean early = !awaitStart();
+        awaitStart();
         if (closed) {
             return new CompletableFuture<>();
         }
-        AtomicBoolean hasSpringEvents = new AtomicBoolean();
-        CompletionStage<?> done = SpringEventDetector.watch(hasSpringEvents, () -> bean.publish(events));
-        if (early && hasSpringEvents.get()) {
-            LOGGER.warn(
-                    "a PublisherBean has published Spring events before all beans exist, and is called again when they do."
-                            + " If the start hangs, a bean waits for these events; move that wait into a SmartLifecycle");
-            started.await();
-            return publish(bean, events);
-        }
-        return Objects.requireNonNull(done, "publish returned null").thenCompose(result -> confirm(stopsBefore));
+        return Objects.requireNonNull(bean.publish(events), "publish returned null")
+                .thenCompose(result -> confirm(stopsBefore));
     }
 
-    /** Returns false if publishing must begin although not all beans exist. */
-    private boolean awaitStart() throws InterruptedException {
-        if (started.await(overdue.get() ? 0 : patience.toMillis(), TimeUnit.MILLISECONDS)) {
-            return true;
-        }
-        boolean isFirst = !overdue.getAndSet(true);
-        if (start == Start.BEANS_CREATED) {
-            return false;
-        }
-        if (isFirst) {
+    private void awaitStart() throws InterruptedException {
+        if (!started.await(patience.toMillis(), TimeUnit.MILLISECONDS) && !overdue.getAndSet(true)) {
             LOGGER.warn(
                     "a PublisherBean has waited {} s for the application to start. If the startup hangs because a bean is"
-                            + " waiting for published events, move that wait into an ApplicationRunner, or set {}=beans-created",
-                    patience.toSeconds(),
-                    PublisherProperties.START);
+                            + " waiting for published events, move that wait into an ApplicationRunner",
+                    patience.toSeconds());
         }
         started.await();
-        return true;
     }
 
     /** Confirms a batch, unless its subscribers may have stopped while it was being published. */
@@ -113,20 +80,9 @@ final class PublisherLifecycleGuard
                 : CompletableFuture.failedFuture(new IllegalStateException("the application context was stopped"));
     }
 
-    private void reach(Start point) {
-        if (start == point) {
-            started.countDown();
-        }
-    }
-
-    @Override
-    public void afterSingletonsInstantiated() {
-        reach(Start.BEANS_CREATED);
-    }
-
     @Override
     public void start() {
-        reach(Start.LIFECYCLE);
+        started.countDown();
     }
 
     @Override
@@ -139,7 +95,7 @@ final class PublisherLifecycleGuard
 
     @Override
     public boolean isRunning() {
-        return start == Start.LIFECYCLE && started.getCount() == 0 && !closed;
+        return started.getCount() == 0 && !closed;
     }
 
     /** Precedes the default phase, so that a lifecycle bean of that phase can wait for events. */
@@ -149,14 +105,9 @@ final class PublisherLifecycleGuard
     }
 
     @Override
-    public void onApplicationEvent(ApplicationContextEvent event) {
+    public void onApplicationEvent(ContextClosedEvent event) {
         // Ignore child contexts, such as the management server's context.
-        if (!event.getApplicationContext().equals(context)) {
-            return;
-        }
-        if (event instanceof ContextRefreshedEvent) {
-            reach(Start.CONTEXT_REFRESHED);
-        } else if (event instanceof ContextClosedEvent) {
+        if (event.getApplicationContext().equals(context)) {
             // Keep publishing during the handover, whichever of the two listeners Spring calls first.
             ApplicationStateReporter.of(context).stop();
             destroy();

@@ -80,6 +80,7 @@ final class RaftPropertyValidator {
     }
 
     private static void checkNames(ConfigurableRaftGroup group, Environment environment, List<Critical> settings) {
+        RemovedPropertyDetector.check(environment);
         UnknownVariableFinder.find(environment).forEach(variable -> checkUnknown(group, variable, settings));
         try {
             Binder.get(environment)
@@ -128,7 +129,6 @@ final class RaftPropertyValidator {
             case APPLICATION ->
                 StoreConfiguredCondition.isSetting(name)
                         || HostProperties.isSetting(name)
-                        || PublisherProperties.isSetting(name)
                         || RocksDbProperties.isSetting(name);
             case STORE ->
                 Arrays.stream(StoreProperties.class.getRecordComponents())

@@ -48,11 +48,7 @@ final class StartupEventBuffer implements ApplicationListener<ApplicationEvent>,
 
     @Override
     public void onApplicationEvent(ApplicationEvent event) {
-        // A publisher's events need no replay, because the publisher is called again.
-        if (!recording
-                || replayed.isDone()
-                || Thread.currentThread().equals(startupThread)
-                || SpringEventDetector.isWatching()) {
+        if (!recording || replayed.isDone() || Thread.currentThread().equals(startupThread)) {
             return;
         }
         if (!add(new Recorded(event, listeners()))) {

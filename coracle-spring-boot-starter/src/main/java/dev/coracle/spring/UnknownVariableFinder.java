@@ -57,7 +57,6 @@ final class UnknownVariableFinder {
                     settings(StoreProperties.PREFIX, RaftProperties.class),
                     settings(StoreProperties.PREFIX, StoreProperties.class),
                     settings(HostProperties.PREFIX, HostProperties.class),
-                    settings(PublisherProperties.PREFIX, PublisherProperties.class),
                     settings(RocksDbProperties.PREFIX, RocksDbProperties.class))
             .flatMap(settings -> settings)
             .toList();

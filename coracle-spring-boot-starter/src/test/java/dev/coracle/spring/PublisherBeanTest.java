@@ -1,7 +1,6 @@
 package dev.coracle.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.fail;
 
 import dev.coracle.Codec;
@@ -11,7 +10,6 @@ import dev.coracle.Usage;
 import dev.coracle.effects.ActiveValueStateMachine;
 import dev.coracle.effects.Publisher;
 import dev.coracle.effects.Topic;
-import dev.coracle.spring.PublisherProperties.Start;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
 import java.time.Duration;
@@ -30,7 +28,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
@@ -169,7 +166,7 @@ class PublisherBeanTest {
 
     @Test
     void aFailedStartReleasesThePublishersThread() throws Exception {
-        PublisherLifecycleGuard gate = newGuard(Start.LIFECYCLE);
+        PublisherLifecycleGuard gate = new PublisherLifecycleGuard(new GenericApplicationContext());
         gate.destroy();
         assertThat(gate.guard(events -> fail("called")).publish(List.of())).isNotDone();
     }
@@ -206,10 +203,6 @@ class PublisherBeanTest {
         CompletableFuture.runAsync(action, task -> new Thread(task).start()).join();
     }
 
-    private static PublisherLifecycleGuard newGuard(Start start) {
-        return new PublisherLifecycleGuard(new GenericApplicationContext(), new PublisherProperties(start));
-    }
-
     static class Inbox {
         final List<String> heard = new CopyOnWriteArrayList<>();
 
@@ -224,55 +217,27 @@ class PublisherBeanTest {
         }
     }
 
-    @Test
-    void beansCreatedLimitsTheWait() throws Exception {
-        PublisherLifecycleGuard gate = newGuard(Start.BEANS_CREATED);
-        gate.patience = Duration.ofMillis(1);
-        assertThat(gate.guard(Publisher.blocking(events -> {})).publish(List.of()))
-                .isCompleted();
-    }
-
-    @Test
-    void anEarlyBatchThatBecomesASpringEventIsPublishedAgain() throws Exception {
-        try (var context = new AnnotationConfigApplicationContext();
-                Warnings warnings = new Warnings()) {
-            var publishing = new FutureTask<>(() -> {
-                PublisherLifecycleGuard gate =
-                        (PublisherLifecycleGuard) context.getBeanFactory().getSingleton("gate");
-                gate.patience = Duration.ZERO;
-                return gate.guard(Publisher.blocking(events -> context.publishEvent(new News("sum"))))
-                        .publish(List.of());
-            });
-            TestPropertyValues.of("coracle.publishers.start=beans-created").applyTo(context);
-            context.register(Inbox.class);
-            context.registerBean("gate", PublisherLifecycleGuard.class);
-            context.registerBean("slow", Boolean.class, () -> {
-                new Thread(publishing).start();
-                assertThatCode(() -> assertThat(warnings.lines.take()).contains("before all beans exist"))
-                        .doesNotThrowAnyException();
-                return publishing.isDone();
-            });
-            context.refresh();
-
-            assertThat(context.getBean("slow")).isEqualTo(false);
-            assertThat(publishing.get()).isCompleted();
-            assertThat(context.getBean(Inbox.class).heard).containsExactly("sum");
-        }
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theRemovedStartPropertyFailsTheStart(boolean onHost) {
+        new ApplicationContextRunner()
+                .withConfiguration(AutoConfigurations.of(RaftAutoConfiguration.class, RaftHostAutoConfiguration.class))
+                .withPropertyValues(
+                        "coracle.raft-address=127.0.0.1:0",
+                        "coracle.in-memory=true",
+                        "coracle.host.enabled=" + onHost,
+                        "coracle.publishers.start=beans-created")
+                .withBean(Announcer.class, Announcer::new)
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .hasMessageContainingAll("coracle.publishers.start", "ApplicationRunner"));
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "beans-created, 0, true",
-        ", 2147483645, false",
-        ", 2147483647, true",
-        "context-refreshed, 2147483647, false"
-    })
-    void thePropertySelectsWhetherPublishersRunInAPhase(String start, int phase, boolean runs) throws Exception {
+    @CsvSource({"2147483645, false", "2147483647, true"})
+    void publishersStartJustBeforeTheDefaultPhase(int phase, boolean runs) throws Exception {
         try (var context = new AnnotationConfigApplicationContext();
                 Warnings warnings = new Warnings()) {
-            if (start != null) {
-                TestPropertyValues.of("coracle.publishers.start=" + start).applyTo(context);
-            }
             var publishing = new FutureTask<>(() -> {
                 PublisherLifecycleGuard gate = context.getBean(PublisherLifecycleGuard.class);
                 gate.patience = runs ? Duration.ofDays(1) : Duration.ZERO;
@@ -287,7 +252,7 @@ class PublisherBeanTest {
                                 new Thread(publishing).start();
                                 Await.until(() -> publishing.isDone()
                                         || warnings.lines.stream()
-                                                .anyMatch(line -> line.contains("coracle.publishers.start")));
+                                                .anyMatch(line -> line.contains("ApplicationRunner")));
                                 assertThat(publishing.isDone()).isEqualTo(runs);
                             },
                             () -> {}));

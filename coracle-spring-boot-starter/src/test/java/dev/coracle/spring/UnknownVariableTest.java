@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.MapPropertySource;
@@ -32,6 +33,18 @@ class UnknownVariableTest {
         StandardEnvironment environment = environmentOf(assignments);
         RaftProperties properties = Binder.get(environment).bindOrCreate(group.prefix(), RaftProperties.class);
         RaftPropertyValidator.run(group, properties, environment, false);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "CORACLE_PUBLISHERS_START=lifecycle, ApplicationRunner",
+        "-Dcoracle.publishers.start=beans-created, ApplicationRunner",
+        "CORACLE_OLDER_MEMBERS=true, level 10",
+        "-Dcoracle.olderMembers=true, level 10"
+    })
+    void aRemovedPropertyIsRefusedWithItsUpgradeStep(String assignment, String step) {
+        assertThatThrownBy(() -> check(ConfigurableRaftGroup.APPLICATION, assignment))
+                .hasMessageContainingAll("is no longer a setting", step);
     }
 
     @ParameterizedTest
@@ -99,7 +112,6 @@ class UnknownVariableTest {
                 "CORACLE_HOST_ENTITYSHARDS_ORDERLINES",
                 "CORACLE_STORE_TLS_FILE",
                 "CORACLE_STORE_LEASE_TTL",
-                "CORACLE_PUBLISHERS_START",
                 "CORACLE_ROCKSDB_MEMORY_BYTES",
                 "-Dcoracle.tls-file",
                 "-Dcoracle.tlsFile",

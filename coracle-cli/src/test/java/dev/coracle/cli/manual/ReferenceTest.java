@@ -141,7 +141,6 @@ class ReferenceTest {
         addProperties("coracle.", Class.forName("dev.coracle.spring.RaftProperties"), properties);
         addProperties("coracle.store.", Class.forName("dev.coracle.spring.StoreProperties"), properties);
         addProperties("coracle.host.", Class.forName("dev.coracle.spring.HostProperties"), properties);
-        addProperties("coracle.publishers.", Class.forName("dev.coracle.spring.PublisherProperties"), properties);
         addProperties("coracle.rocksdb.", Class.forName("dev.coracle.spring.RocksDbProperties"), properties);
         List<String> named = new ArrayList<>();
         for (Row row : SETTINGS) {

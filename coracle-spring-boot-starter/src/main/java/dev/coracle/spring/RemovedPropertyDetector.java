@@ -1,0 +1,25 @@
+package dev.coracle.spring;
+
+import java.util.Map;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.env.Environment;
+
+/** Fails the startup if the application sets a removed property, because it may rely on that property's effect. */
+final class RemovedPropertyDetector {
+    private static final Map<String, String> UPGRADE_STEPS = Map.of(
+            "coracle.publishers.start",
+            "Move waits for published events into an ApplicationRunner, give each SmartLifecycle that subscribes to"
+                    + " them a low phase such as 0, and remove the property",
+            "coracle.older-members",
+            "Upgrade all members to level 10, and remove the property");
+
+    private RemovedPropertyDetector() {}
+
+    static void check(Environment environment) {
+        UPGRADE_STEPS.forEach((name, step) -> {
+            if (!Binder.get(environment).bind(name, String.class).orElse("").isBlank()) {
+                throw new IllegalArgumentException(name + ": is no longer a setting of Coracle. " + step);
+            }
+        });
+    }
+}
