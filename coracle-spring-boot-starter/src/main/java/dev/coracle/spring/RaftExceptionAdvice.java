@@ -12,6 +12,7 @@ import org.apache.commons.logging.LogFactory;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpMethod;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.HttpStatusCode;
 import org.springframework.http.MediaType;
@@ -19,10 +20,14 @@ import org.springframework.http.ProblemDetail;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.ControllerAdvice;
 import org.springframework.web.bind.annotation.ExceptionHandler;
+import org.springframework.web.context.request.async.AsyncRequestTimeoutException;
 
 /**
  * Turns a {@link RaftException} from a controller into a problem detail (RFC 9457) that tells the caller the outcome
  * of the failed operation. The application's own exception handlers take precedence.
+ *
+ * <p>Some HTTP clients repeat any request after status 503, but the controller may have applied commands before the one
+ * that failed. A request that is not idempotent therefore gets 504 instead.
  *
  * <p>The exception's message is meant for operators and may contain members' addresses, so it is logged but not sent to
  * the caller. Only if the application itself refused a command does the response include the reason.
@@ -64,21 +69,38 @@ class RaftExceptionAdvice {
      *     that the application's exception determines the response
      */
     @ExceptionHandler(RaftException.class)
-    ResponseEntity<ProblemDetail> answer(Exception thrown, RaftException failure) throws Exception {
+    ResponseEntity<ProblemDetail> answer(Exception thrown, RaftException failure, HttpMethod method) throws Exception {
         if (RaftException.of(thrown) != failure) {
             throw thrown;
         }
         ProblemDetail problem = report(failure);
         problem.setProperty("kind", failure.kind());
         problem.setProperty("certainty", failure.certainty());
+        boolean isUnavailable = problem.getStatus() == HttpStatus.SERVICE_UNAVAILABLE.value();
+        boolean invitesRetry = isUnavailable && RequestIdempotency.isIdempotent(method);
+        if (isUnavailable && !invitesRetry) {
+            problem.setStatus(HttpStatus.GATEWAY_TIMEOUT);
+        }
         // Set the content type explicitly. Otherwise, content negotiation would fail for a browser that does not accept
         // JSON, and the response would get a different status code.
         ResponseEntity.BodyBuilder answer =
                 ResponseEntity.status(problem.getStatus()).contentType(MediaType.APPLICATION_PROBLEM_JSON);
-        if (failure.certainty() == RaftException.Certainty.RETRY) {
+        if (invitesRetry) {
             answer.header(HttpHeaders.RETRY_AFTER, RETRY_AFTER_SECONDS);
         }
         return answer.body(problem);
+    }
+
+    /**
+     * Replaces Spring's status 503 for a future that outlasts the web server's timeout, such as a long wait for an
+     * entity. The response has no body, because a stream may already have begun.
+     */
+    @ExceptionHandler(AsyncRequestTimeoutException.class)
+    ResponseEntity<Void> answerTimeout(Exception thrown, HttpMethod method) throws Exception {
+        if (!(thrown instanceof AsyncRequestTimeoutException) || RequestIdempotency.isIdempotent(method)) {
+            throw thrown;
+        }
+        return ResponseEntity.status(HttpStatus.GATEWAY_TIMEOUT).build();
     }
 
     /**

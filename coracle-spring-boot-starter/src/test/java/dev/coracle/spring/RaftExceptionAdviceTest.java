@@ -17,23 +17,31 @@ import dev.coracle.entities.Command;
 import dev.coracle.entities.Entity;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.TestEntities;
+import jakarta.servlet.AsyncEvent;
+import jakarta.servlet.AsyncListener;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
+import org.springframework.mock.web.MockAsyncContext;
 import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.mock.web.MockHttpServletResponse;
 import org.springframework.test.web.servlet.MockMvc;
 import org.springframework.test.web.servlet.MvcResult;
+import org.springframework.test.web.servlet.RequestBuilder;
 import org.springframework.test.web.servlet.setup.MockMvcBuilders;
 import org.springframework.web.bind.annotation.ControllerAdvice;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.server.ResponseStatusException;
@@ -118,13 +126,18 @@ class RaftExceptionAdviceTest {
             return raft.read(sum -> 1 / sum.value()).get();
         }
 
-        @GetMapping("/checkout")
+        @RequestMapping("/checkout")
         Order checkout() {
             TestEntities test = TestEntities.of(ORDERS);
             test.call(ORDERS, "a", new Checkout());
             var paid = test.entities(ORDERS).of("a").await(Order::paid, Duration.ofSeconds(1));
             test.advance(Duration.ofSeconds(1));
             return paid.join();
+        }
+
+        @RequestMapping("/slow")
+        CompletableFuture<Long> slow() {
+            return new CompletableFuture<>();
         }
 
         @GetMapping("/own")
@@ -160,6 +173,30 @@ class RaftExceptionAdviceTest {
                 .contains("\"kind\":\"TIMED_OUT\"", "\"certainty\":\"RETRY\"")
                 .contains("An earlier command of this request may have been applied.")
                 .doesNotContain("The request", "can be retried");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"POST,,504", "PATCH,,504", "POST,' ',504", "POST,order-1,503", "PUT,,503", "DELETE,,503", "GET,,503"})
+    void onlyAnIdempotentRequestIsInvitedToRetry(String method, String key, int status) throws Exception {
+        Function<String, RequestBuilder> requestTo = path -> servlets -> {
+            MockHttpServletRequest request = get(path).buildRequest(servlets);
+            request.setMethod(method);
+            if (key != null) {
+                request.addHeader("Idempotency-Key", key);
+            }
+            return request;
+        };
+        MockHttpServletResponse failed = web.perform(requestTo.apply("/checkout")).andReturn().getResponse();
+        assertThat(failed.getStatus()).isEqualTo(status);
+        assertThat(failed.getContentAsString()).contains("\"status\":" + status);
+        assertThat(failed.containsHeader(HttpHeaders.RETRY_AFTER)).isEqualTo(status == 503);
+
+        MvcResult slow = web.perform(requestTo.apply("/slow")).andReturn();
+        MockAsyncContext async = (MockAsyncContext) slow.getRequest().getAsyncContext();
+        for (AsyncListener listener : async.getListeners()) {
+            listener.onTimeout(new AsyncEvent(async));
+        }
+        assertThat(web.perform(asyncDispatch(slow)).andReturn().getResponse().getStatus()).isEqualTo(status);
     }
 
     @Test
