@@ -122,6 +122,10 @@ class MessagesTest {
                         "returned by s: message: 65537 bytes, must not exceed 65536");
         assertThat(applied(strict, "a")).endsWith("fine", "returned by a: not checked");
         assertThat(effects(host, "a").status().join().returned()).isEqualTo(4);
+        assertThat(effects(host, "a").status().join().droppedMessages()).isZero();
+
+        send(host, "a", "send s k drop");
+        until("the drop", () -> effects(host, "a").status().join().droppedMessages() == 1);
     }
 
     @Test

@@ -47,6 +47,7 @@ class Scripted implements ActiveStateMachine<String, Long>, QueryableStateMachin
                                     : TYPE.recipient(words[1]).of(words[2]),
                             words[3]);
                 case "refuse" -> throw new CommandRefusedException("not after " + applied.size());
+                case "drop" -> throw new CommandRefusedException("drop");
                 case "crash" -> throw new IllegalStateException("a bug");
                 default -> {}
             }
@@ -57,6 +58,9 @@ class Scripted implements ActiveStateMachine<String, Long>, QueryableStateMachin
 
     @Override
     public Optional<String> onReturned(Returned message) {
+        if (message.reason().equals("drop")) {
+            return Optional.empty();
+        }
         return Optional.of(
                 "returned by " + message.recipient() + ": " + message.reason().replace(';', ','));
     }

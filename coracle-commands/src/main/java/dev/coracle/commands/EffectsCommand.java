@@ -223,6 +223,7 @@ final class EffectsCommand extends MembershipCommands.Operation {
                         ? " (one due for " + status.overdue().toSeconds() + " s)"
                         : "")
                 + ", keys " + status.keys() + ", returned messages " + status.returned()
+                + (status.droppedMessages() > 0 ? ", dropped messages " + status.droppedMessages() : "")
                 + (status.refusedTimers() > 0 ? ", refused timers " + status.refusedTimers() : "")
                 + (status.copyHeld()
                         ? "; this copy's events, timers, messages and tasks wait for --release"

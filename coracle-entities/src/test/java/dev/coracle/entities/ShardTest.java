@@ -8,6 +8,9 @@ import static dev.coracle.entities.Account.rule;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
 import dev.coracle.RaftException;
@@ -51,6 +54,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /** Drives one shard batch by batch. */
 class ShardTest {
@@ -168,6 +172,36 @@ class ShardTest {
                         .max()
                         .orElseThrow())
                 .isBetween(1 << 20, Batch.MAX_BYTES);
+    }
+
+    @Test
+    void aRefusedMessageWithoutACompensatingCommandIsCountedAndLogged() {
+        Logger logger = (Logger) LoggerFactory.getLogger(Entities.class);
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.start();
+        logger.addAppender(lines);
+        byte[] refused = bytes(rule(account -> {
+            throw new Refusal("closed", "no\nentry");
+        }));
+        try {
+            shard.apply(new Letter("ann", refused, "bob", "accounts", "", bytes(new Book(1)), null), log);
+            IntStream.range(0, 15).forEach(message -> receive(refused));
+            settle();
+            now = now.plus(Duration.ofMinutes(1));
+            receive(refused);
+            settle();
+        } finally {
+            logger.detachAppender(lines);
+        }
+
+        assertThat(shard.droppedMessages()).isEqualTo(16);
+        assertThat(lines.list)
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .filteredOn(line -> line.contains("refused as closed"))
+                .hasSize(11)
+                .last()
+                .isEqualTo("\"accounts/0\" drops the message Run from accounts \"bob\" to \"ann\", which has no"
+                        + " compensating command and was refused as closed: no entry (16 since the start)");
     }
 
     @Test

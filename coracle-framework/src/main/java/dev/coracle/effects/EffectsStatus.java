@@ -32,6 +32,9 @@ import java.util.List;
  * @param tasks the number of entity tasks that are waiting or running. Tasks that are no longer retried count as parked
  *     instead
  * @param retryingTasks the number of those tasks that have failed at least once
+ * @param droppedMessages the number of refused or undeliverable messages that no command has compensated, since this
+ *     member started. A state machine counts the messages that it has sent. For entities, the recipient's leader counts
+ *     a refusal, and may count it twice if the leader changes
  */
 public record EffectsStatus(
         boolean active,
@@ -49,7 +52,8 @@ public record EffectsStatus(
         long parked,
         long waitingMessages,
         long tasks,
-        long retryingTasks) {
+        long retryingTasks,
+        long droppedMessages) {
     /** Distinguishes a backlog of events from a backlog of messages. */
     public enum Kind {
         /** A backlog of events that are waiting to be published to a topic. */
@@ -78,70 +82,5 @@ public record EffectsStatus(
         backlogs = List.copyOf(backlogs);
         usage = List.copyOf(usage);
         gaps = List.copyOf(gaps);
-    }
-
-    /** Creates a status in which both counts of background tasks are 0. */
-    public EffectsStatus(
-            boolean active,
-            boolean publishersHeld,
-            List<Backlog> backlogs,
-            long timers,
-            Duration overdue,
-            long keys,
-            long returned,
-            List<Usage> usage,
-            boolean copyHeld,
-            boolean recorded,
-            long refusedTimers,
-            List<Gap> gaps,
-            long parked,
-            long waitingMessages) {
-        this(
-                active,
-                publishersHeld,
-                backlogs,
-                timers,
-                overdue,
-                keys,
-                returned,
-                usage,
-                copyHeld,
-                recorded,
-                refusedTimers,
-                gaps,
-                parked,
-                waitingMessages,
-                0,
-                0);
-    }
-
-    /**
-     * Creates a status with only the components that older Coracle releases (data format version 7) report. The other
-     * components are false, zero or empty.
-     */
-    public EffectsStatus(
-            boolean active,
-            boolean publishersHeld,
-            List<Backlog> backlogs,
-            long timers,
-            Duration overdue,
-            long keys,
-            long returned,
-            List<Usage> usage) {
-        this(
-                active,
-                publishersHeld,
-                backlogs,
-                timers,
-                overdue,
-                keys,
-                returned,
-                usage,
-                false,
-                false,
-                0,
-                List.of(),
-                0,
-                0);
     }
 }

@@ -19,7 +19,8 @@ import java.util.stream.Stream;
 
 /**
  * The meters for pending events, messages and timers. They cover either a single member, or the sum over a host's
- * groups of one type. The underlying state is replicated, so all replicas of a group report the same values.
+ * groups of one type. The underlying state is replicated, so all replicas of a group report the same values, except
+ * for dropped messages.
  */
 final class EffectMeters {
     private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -86,6 +87,11 @@ final class EffectMeters {
                 "Messages that recipients have ever refused.",
                 tags,
                 () -> sum(EffectsStatus::returned));
+        gauge(
+                "coracle.effects.messages.dropped",
+                "Refused messages that no command has compensated, since this process started.",
+                tags,
+                () -> sum(EffectsStatus::droppedMessages));
         gauge(
                 "coracle.effects.messages.waiting",
                 "Messages that entities have received and not run yet.",

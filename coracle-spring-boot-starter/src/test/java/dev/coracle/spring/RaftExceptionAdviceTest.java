@@ -186,7 +186,8 @@ class RaftExceptionAdviceTest {
             }
             return request;
         };
-        MockHttpServletResponse failed = web.perform(requestTo.apply("/checkout")).andReturn().getResponse();
+        MockHttpServletResponse failed =
+                web.perform(requestTo.apply("/checkout")).andReturn().getResponse();
         assertThat(failed.getStatus()).isEqualTo(status);
         assertThat(failed.getContentAsString()).contains("\"status\":" + status);
         assertThat(failed.containsHeader(HttpHeaders.RETRY_AFTER)).isEqualTo(status == 503);
@@ -196,7 +197,8 @@ class RaftExceptionAdviceTest {
         for (AsyncListener listener : async.getListeners()) {
             listener.onTimeout(new AsyncEvent(async));
         }
-        assertThat(web.perform(asyncDispatch(slow)).andReturn().getResponse().getStatus()).isEqualTo(status);
+        assertThat(web.perform(asyncDispatch(slow)).andReturn().getResponse().getStatus())
+                .isEqualTo(status);
     }
 
     @Test

@@ -21,6 +21,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -38,6 +40,12 @@ final class Audit {
     private final Map<Long, Past> byDigest = new HashMap<>();
     private final Map<String, Step> jobs = new HashMap<>();
     private final Set<Step> refusedOrDiscarded = new HashSet<>();
+
+    /** The messages that were sent without a compensating command. */
+    final Set<Step> uncompensated = ConcurrentHashMap.newKeySet();
+
+    /** How often a handler has refused such a message. */
+    final AtomicLong drops = new AtomicLong();
 
     /** How many tries of each call have not failed for certain. */
     private final Map<Step, Integer> tries = new HashMap<>();

@@ -238,6 +238,12 @@ public class EntityBugsTest {
                     "work/EntityTaskStore",
                     "StoredTask.Queue.RETRIES",
                     "StoredTask.Queue.FIRST_ATTEMPTS"),
+            bug(
+                    "a dropped message is not counted",
+                    Promise.DROPS_COUNTED,
+                    "leader/TimerAndMessageRunner",
+                    "refund.isEmpty()",
+                    "false"),
             bug("a copy runs inherited work", Promise.RESTORES, "leader/ShardBatchBuilder", "!turn.isHeld()", "true"));
 
     /** The promises that only seeds with a certain operation can break. */

@@ -50,6 +50,8 @@ enum Promise {
     BOUNDED_HEAP,
     /** Each event arrives, under one id. */
     EVENTS,
+    /** Each refused message without a compensating command is counted, and no other. */
+    DROPS_COUNTED,
     /** A restore or a recovery keeps what it says, and a copy waits for its release. */
     RESTORES,
     /** Work that is done and entities that are deleted leave no rows. */

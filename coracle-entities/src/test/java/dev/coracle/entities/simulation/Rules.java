@@ -77,6 +77,9 @@ record Rules(
             if (step.kind() != Step.Kind.REFUND) {
                 audit.onRefusedOrDiscarded(step);
             }
+            if (audit.uncompensated.contains(step)) {
+                audit.drops.incrementAndGet();
+            }
             throw refusal;
         }
     }
@@ -190,6 +193,7 @@ record Rules(
             account.send(type, to, step, step.as(Step.Kind.REFUND));
         } else {
             account.send(type, to, step);
+            audit.uncompensated.add(step);
         }
         run.mail.add(new Mail(step, run.key, to, hasRefund));
     }

@@ -43,6 +43,7 @@ public final class ShardBatchBuilder {
      */
     private static final long PAUSE_MILLIS = 1000;
 
+    public final DroppedMessageLog dropped;
     private final ShardSchemas schemas;
     private final SchemaHistoryWriter recorder;
     private final String group;
@@ -69,6 +70,7 @@ public final class ShardBatchBuilder {
             CrossShardPoisonJobTracker hostSuspects) {
         this.schemas = schemas;
         recorder = new SchemaHistoryWriter(schemas, group);
+        dropped = new DroppedMessageLog(group);
         this.group = group;
         this.handlers = handlers;
         this.services = services;
@@ -112,7 +114,7 @@ public final class ShardBatchBuilder {
             }
             cursors.restore(queue, metadata.basis(), paused.names, services, turn);
             TimerAndMessageRunner jobs =
-                    new TimerAndMessageRunner(turn, batch, queue, handlers, suspects, paused, cursors);
+                    new TimerAndMessageRunner(turn, batch, queue, handlers, suspects, paused, cursors, dropped);
             if (jobs.resolveMark()) {
                 sources.clear();
             } else if (!addJobs(jobs, sources)) {

@@ -24,7 +24,8 @@ record TimerAndMessageRunner(
         EntityHandlerRunner<?> handlers,
         SuspectedPoisonJobTracker suspects,
         PausedCommandFilter paused,
-        JobQueueScanCursors cursors) {
+        JobQueueScanCursors cursors,
+        DroppedMessageLog dropped) {
     /** The outcome of trying to run a timer or message. */
     private enum Outcome {
         FINISHED,
@@ -206,6 +207,10 @@ record TimerAndMessageRunner(
         }
         jobs.remove(job);
         refund.ifPresent(batch.outgoing::add);
+        Letter letter = job.letter();
+        if (letter != null && refund.isEmpty()) {
+            dropped.add(letter, job.commandClass(), reason, batch.nowMillis);
+        }
         return true;
     }
 }

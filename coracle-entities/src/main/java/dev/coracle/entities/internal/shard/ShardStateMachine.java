@@ -153,6 +153,11 @@ public interface ShardStateMachine
     }
 
     @Override
+    default long droppedMessages() {
+        return state().batcher.dropped.count();
+    }
+
+    @Override
     default List<String> warnings() {
         var version = state().schemas.own;
         Stream<String> pauses = state().head().progress().suspicions().stream()

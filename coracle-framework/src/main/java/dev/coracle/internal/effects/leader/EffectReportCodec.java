@@ -44,11 +44,15 @@ public final class EffectReportCodec {
         writeGaps(
                 status.gaps(),
                 out.bool(status.copyHeld()).bool(status.recorded()).int64(status.refusedTimers()));
-        if (status.parked() > 0 || status.waitingMessages() > 0 || status.tasks() > 0) {
+        boolean hasDropped = status.droppedMessages() > 0;
+        if (status.parked() > 0 || status.waitingMessages() > 0 || status.tasks() > 0 || hasDropped) {
             out.int64(status.parked()).int64(status.waitingMessages());
         }
-        if (status.tasks() > 0) {
+        if (status.tasks() > 0 || hasDropped) {
             out.int64(status.tasks()).int64(status.retryingTasks());
+        }
+        if (hasDropped) {
+            out.int64(status.droppedMessages());
         }
     }
 
@@ -74,25 +78,24 @@ public final class EffectReportCodec {
         for (int left = in.count("usage", 1); left > 0; left--) {
             usage.add(new Usage(in.text("name"), in.int64("usedBytes"), in.int64("limitBytes")));
         }
-        return in.hasMore()
-                ? new EffectsStatus(
-                        active,
-                        held,
-                        backlogs,
-                        timers,
-                        overdue,
-                        keys,
-                        returned,
-                        usage,
-                        in.bool("copyHeld"),
-                        in.bool("recorded"),
-                        in.int64("refusedTimers"),
-                        readGaps(in),
-                        in.hasMore() ? in.int64("parked") : 0,
-                        in.hasMore() ? in.int64("waitingMessages") : 0,
-                        in.hasMore() ? in.int64("tasks") : 0,
-                        in.hasMore() ? in.int64("retryingTasks") : 0)
-                : new EffectsStatus(active, held, backlogs, timers, overdue, keys, returned, usage);
+        return new EffectsStatus(
+                active,
+                held,
+                backlogs,
+                timers,
+                overdue,
+                keys,
+                returned,
+                usage,
+                in.bool("copyHeld"),
+                in.bool("recorded"),
+                in.int64("refusedTimers"),
+                readGaps(in),
+                in.hasMore() ? in.int64("parked") : 0,
+                in.hasMore() ? in.int64("waitingMessages") : 0,
+                in.hasMore() ? in.int64("tasks") : 0,
+                in.hasMore() ? in.int64("retryingTasks") : 0,
+                in.hasMore() ? in.int64("droppedMessages") : 0);
     }
 
     public static byte[] encode(GapReport report) {

@@ -99,7 +99,8 @@ public final class EffectStatusReporter {
                 stored.parked(),
                 stored.waitingMessages(),
                 stored.tasks(),
-                stored.retryingTasks());
+                stored.retryingTasks(),
+                counts.dropped() + (machine == null ? 0 : machine.droppedMessages()));
     }
 
     private StoredWork storedWork() {

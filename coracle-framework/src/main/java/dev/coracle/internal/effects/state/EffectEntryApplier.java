@@ -383,14 +383,17 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
             if (answer.isPresent()) {
                 commands.apply(entry, answer.get());
             } else {
-                warn(entry, returned, "onReturned has no command for it");
+                drop(entry, returned, "onReturned has no command for it");
             }
         } catch (CommandRefusedException e) {
-            warn(entry, returned, "its return is refused too: " + e.getMessage());
+            drop(entry, returned, "its return is refused too: " + e.getMessage());
         }
     }
 
-    private void warn(EntryInfo entry, Returned returned, String why) {
+    private void drop(EntryInfo entry, Returned returned, String why) {
+        synchronized (state) {
+            state.dropped++;
+        }
         String text = (returned + "; " + why).replaceAll("\\p{Cc}", " ");
         LOG.warn("entry {} of \"{}\" drops {}", entry.index(), state.origin.group(), text);
     }

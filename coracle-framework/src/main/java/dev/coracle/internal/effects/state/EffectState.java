@@ -91,7 +91,13 @@ public final class EffectState {
      * are no timers, and so is {@code firstExpiryMillis} if there are no idempotency keys.
      */
     public record Counts(
-            int timers, long firstTimerMillis, int keys, long firstExpiryMillis, long returned, long refusedTimers) {}
+            int timers,
+            long firstTimerMillis,
+            int keys,
+            long firstExpiryMillis,
+            long returned,
+            long refusedTimers,
+            long dropped) {}
 
     GroupOutboxRegistry outboxes = new GroupOutboxRegistry();
     DueTimeOrderedSet timers = new DueTimeOrderedSet();
@@ -105,6 +111,9 @@ public final class EffectState {
      * The number of fired timers whose command the state machine has refused since this member started. Not replicated.
      */
     long refusedTimers;
+
+    /** The number of returned messages that no command has compensated since this member started. Not replicated. */
+    long dropped;
 
     /**
      * The ID of the last message received from each sending group. The key is the number that identifies the sending
@@ -232,7 +241,7 @@ public final class EffectState {
 
     public synchronized Counts counts() {
         return new Counts(
-                timers.size(), timers.firstMillis(), keys.size(), keys.firstMillis(), returned, refusedTimers);
+                timers.size(), timers.firstMillis(), keys.size(), keys.firstMillis(), returned, refusedTimers, dropped);
     }
 
     public synchronized List<OutboxQueueId> pendingAddresses() {

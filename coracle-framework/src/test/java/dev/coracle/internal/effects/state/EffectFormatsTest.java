@@ -171,7 +171,10 @@ class EffectFormatsTest {
                 4,
                 gaps,
                 5,
-                6);
+                6,
+                0,
+                0,
+                7);
         byte[] deletion =
                 EffectReportCodec.encode(new DeletionReport(true, Map.of("a", status), Map.of("b", "silent")));
         assertThat(EffectReportCodec.decodeDeletion("a", deletion).dropped()).containsExactly(Map.entry("a", status));
