@@ -132,6 +132,7 @@ class EventConversionTest {
     @Test
     void anAssumedRenameIsNotRedirectedToAnotherField() {
         deploy(Euros.BARE).call(new Euros.Put(new Euros.Account(5))).join();
+        shard.acceptRename("euros", "amount");
         deploy(Wide.BARE);
         shard.admin().migrate(progress -> {}).join();
         deploy(Cents.BARE.droppedField(Cents.Account.class, "amount"));
@@ -169,7 +170,7 @@ class EventConversionTest {
     void theSchemaOfEventsIsKnownBeforeLevel10() {
         deploy(Named.BARE).call(new Named.Put(new Named.Account("Ann", 5))).join();
         shard.lowerEventsToLevel9();
-        deploy(Held.BARE);
+        deploy(Held.BARE.renamedField(Held.Account.class, "name", "holder"));
         var reordered = Reordered.BARE.renamedField(Reordered.Account.class, "name", "holder");
         deploy(reordered);
         assertThat(published(topic(Reordered.Account.class))).containsExactly(new Reordered.Account(5, "Ann"));
@@ -335,9 +336,23 @@ class EventConversionTest {
     }
 
     @Test
-    void anUndeclaredRenameAndCustomCodecsKeepPublishing() {
+    void anEventWithAReplacedFieldWaitsForItsDeclaration() {
+        deploy(Named.BARE).call(new Named.Put(new Named.Account("Ann", 5))).join();
+        var declared = Held.BARE.renamedField(Held.Account.class, "name", "holder");
+        deploy(declared);
+        shard.admin().migrate(progress -> {}).join();
+        deploy(Held.BARE);
+        assertThatThrownBy(() -> published(topic(Held.Account.class)))
+                .hasMessageContaining(".renamedField(Account.class, \"name\", \"holder\")");
+        deploy(declared);
+        assertThat(published(topic(Held.Account.class))).containsExactly(new Held.Account("Ann", 5));
+    }
+
+    @Test
+    void anAcceptedRenameAndCustomCodecsKeepPublishing() {
         deploy(Named.BARE).call(new Named.Put(new Named.Account("Ann", 5))).join();
         deploy(Named.BARE);
+        shard.acceptRename("name", "holder");
         deploy(Held.BARE).call(new Held.Put(new Held.Account("Bob", 7))).join();
         Codec<Held.Account> records = Codec.records(Held.Account.class);
         for (Codec<Held.Account> codec : List.of(records, Codec.<Held.Account>of(records::encode, records::decode))) {

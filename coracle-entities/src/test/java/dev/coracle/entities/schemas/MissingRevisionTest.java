@@ -120,6 +120,30 @@ class MissingRevisionTest {
         }
     }
 
+    interface RevisedMoney {
+        @SchemaRevision(1)
+        record Price(int euros) {}
+
+        @SchemaRevision(1)
+        record OldMoney(long cents) {}
+
+        @SchemaRevision(2)
+        record Money(long cents) {}
+
+        record Account(Money price, Money fee) {}
+
+        sealed interface Request {}
+
+        record Put(Account value) implements Request, Store<Account> {}
+
+        static EntityType<Account> type() {
+            return EntityType.of("accounts", Account.class, Request.class)
+                    .migrate(Price.class, Money.class, old -> new Money(old.euros() * 100L))
+                    .migrate(OldMoney.class, Money.class, old -> new Money(old.cents()))
+.reviewedMigrations(Money.class, 2);
+        }
+    }
+
     private static final Table<Long, Long> LATER = Table.of("later", Long.class, Long.class);
     private static final Offers.Offer OFFER = new Offers.Offer(5, null, Optional.empty());
 
@@ -156,13 +180,11 @@ class MissingRevisionTest {
     }
 
     @Test
-    void aHostWithoutTheEarlierSchemasWarnsOfASkippedFunction() {
+    void aHostWithoutTheEarlierSchemasRefusesASkippedFunction() {
         storeOffer();
         shard.directory = new RedeployableShard.Directory();
-        assertThat(SchemaWarnings.during(() -> shard.deploy(Offers.BARE.migrate(Plain.class, old -> OFFER))))
-                .singleElement()
-                .asString()
-                .contains("The function from Plain has no revision");
+        assertThat(shard.tryDeploy(Offers.BARE.migrate(Plain.class, old -> OFFER)))
+                .contains("does not lead", "The function from Plain has no revision");
     }
 
     @Test
@@ -296,20 +318,25 @@ class MissingRevisionTest {
     }
 
     @Test
-    void aBackupOrFileThatSkipsADeployedFunctionCausesOnlyAWarning() throws IOException {
+    void aBackupOrFileThatSkipsAFunctionOpensWithTheDeclarationsOfTheError() throws IOException {
         shard.deploy(Unpriced.BARE)
                 .of("a")
                 .call(new Unpriced.Put(new Unpriced.Account(new Money(30))))
                 .join();
         byte[] file = shard.exportFile();
+        String advice = "also add a function from an exact copy";
         shard.directory = new RedeployableShard.Directory();
-        assertThat(SchemaWarnings.during(() -> shard.deploy(Unified.type()))).hasSize(1);
+        assertThat(shard.tryDeploy(Unified.type())).contains("does not lead", advice, "@SchemaRevision(2)");
+        RedeployableShard refusing = new RedeployableShard();
+        refusing.deploy(Unified.type());
+        assertThatThrownBy(() -> refusing.importFile(file)).hasMessageContaining(advice);
+
         RedeployableShard imported = new RedeployableShard();
-        imported.deploy(Unified.type());
-        assertThat(SchemaWarnings.during(() -> imported.importFile(file))).hasSize(1);
+        imported.deploy(RevisedMoney.type());
+        imported.importFile(file);
         for (RedeployableShard each : List.of(shard, imported)) {
-            assertThat(each.caller(Unified.type()).of("a").find().join())
-                    .contains(new Unified.Account(null, new Money(30)));
+            assertThat(each.deploy(RevisedMoney.type()).of("a").find().join())
+                    .contains(new RevisedMoney.Account(null, new RevisedMoney.Money(30)));
         }
     }
 }

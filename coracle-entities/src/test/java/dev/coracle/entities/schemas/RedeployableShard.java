@@ -44,6 +44,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /** One shard whose rows stay while versions of the application take turns as its leader. */
@@ -184,20 +185,40 @@ final class RedeployableShard implements EntityShardRouter.Shard {
 
     /** Removes the notes with a prefix from the history, because a leader of release ead0210e does not write them. */
     void removeNotes(String prefix) {
+        editNotes(notes -> notes.removeIf(note -> note.startsWith(prefix)));
+    }
+
+    /** Notes a rename in the record {@code Account}, as an earlier release did when it assumed that rename. */
+    void acceptRename(String formerName, String name) {
+        Consumer<List<String>> edit = notes -> notes.add("renamed Account " + formerName + " Account " + name);
+        editNotes(edit);
+        directory.content = null;
+        var stored = ShardAccess.rowsOf(machine).get(RowKeys.eventSchemas(), EventSchemaHistory.CODEC);
+        if (stored != null) {
+            Map<String, List<SchemaHistory.Entry>> topics = new HashMap<>(stored.topics());
+            topics.replaceAll((topic, entries) -> withNotes(entries, edit));
+            write(
+                    RowKeys.eventSchemas(),
+                    EventSchemaHistory.CODEC.encode(new EventSchemaHistory(
+                            topics, stored.untagged(), stored.isTagged(), stored.unrecordedVersion())));
+        }
+    }
+
+    private void editNotes(Consumer<List<String>> edit) {
         var recorded = machine.state().schemas.recorded();
-        SchemaHistory history = recorded.withEntries(recorded.history.entries().stream()
-                        .map(entry -> new SchemaHistory.Entry(
-                                entry.role(),
-                                entry.schemaId(),
-                                entry.isUntagged(),
-                                entry.isLive(),
-                                entry.declarations(),
-                                entry.notes().stream()
-                                        .filter(note -> !note.startsWith(prefix))
-                                        .toList()))
-                        .toList())
-                .history;
+        SchemaHistory history = recorded.withEntries(withNotes(recorded.history.entries(), edit)).history;
         write(RowKeys.schemaHistory(), SchemaHistory.CODEC.encode(history));
+    }
+
+    private static List<SchemaHistory.Entry> withNotes(List<SchemaHistory.Entry> entries, Consumer<List<String>> edit) {
+        return entries.stream()
+                .map(entry -> {
+                    List<String> notes = new ArrayList<>(entry.notes());
+                    edit.accept(notes);
+                    return new SchemaHistory.Entry(
+                            entry.role(), entry.schemaId(), entry.isUntagged(), entry.isLive(), entry.declarations(), notes);
+                })
+                .toList();
     }
 
     /** Rewrites the stored values, the messages and the directory as release ead0210e stores them below level 9. */

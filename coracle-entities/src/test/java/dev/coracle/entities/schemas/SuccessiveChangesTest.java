@@ -395,18 +395,22 @@ class SuccessiveChangesTest {
     void anImportAssumesOnlyTheRenamesThatItsShardHasAccepted() throws IOException {
         deploy(Euros.BARE).call(new Euros.Put(new Euros.Account(5))).join();
         byte[] file = shard.exportFile();
-        assertThatThrownBy(() -> imported(file, Cents.BARE, Cents.BARE))
+        assertThatThrownBy(() -> imported(file, Cents.BARE))
                 .hasMessageContaining("Account.cents has replaced the field euros");
-        assertThat(imported(file, Cents.TYPE, Cents.TYPE)).isEqualTo(new Cents.Account(500));
-        assertThat(imported(file, Euros.BARE, Cents.BARE)).isEqualTo(new Cents.Account(5));
+        assertThat(imported(file, Cents.TYPE)).isEqualTo(new Cents.Account(500));
+        RedeployableShard target = new RedeployableShard();
+        target.deploy(Euros.BARE);
+        target.acceptRename("euros", "cents");
+        target.deploy(Cents.BARE);
+        target.importFile(file);
+        assertThat(target.caller(Cents.BARE).of("a").find().join()).contains(new Cents.Account(5));
     }
 
-    private static <S> S imported(byte[] file, EntityType<?> first, EntityType<S> second) throws IOException {
+    private static <S> S imported(byte[] file, EntityType<S> type) throws IOException {
         RedeployableShard target = new RedeployableShard();
-        target.deploy(first);
-        target.deploy(second);
+        target.deploy(type);
         target.importFile(file);
-        return target.caller(second).of("a").find().join().orElseThrow();
+        return target.caller(type).of("a").find().join().orElseThrow();
     }
 
     @Test
@@ -414,6 +418,7 @@ class SuccessiveChangesTest {
         deploy(Named.BARE).call(new Named.Put(new Named.Account("Ann", 5))).join();
         assertThatThrownBy(() -> caller(Held.BARE).query(new Held.Get()).join())
                 .hasMessageContaining("Account.holder has replaced the field name");
+        shard.acceptRename("name", "holder");
         deploy(Held.BARE);
         migrate();
         assertThat(caller(Named.BARE).query(new Named.Get()).join()).isEqualTo(new Named.Account("Ann", 5));

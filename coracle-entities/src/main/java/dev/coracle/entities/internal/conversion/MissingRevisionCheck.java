@@ -52,7 +52,7 @@ public final class MissingRevisionCheck {
         String effect = written == null
                 ? ""
                 : ", and would not convert the stored " + written.describe() + ". If it should, give " + input
-                        + " exactly those fields";
+                        + " exactly those fields. Otherwise also add a function from an exact copy, which keeps the values";
         return "The function from " + input + " has no revision" + effect + ". "
                 + DeclarationAdvice.nextRevision(function.target().type);
     }

@@ -5,20 +5,22 @@ import java.util.Collection;
 
 /** A written field whose position has another field in the reader's record, without a declaration for either. */
 public record ReplacedField(String formerType, String formerName, String type, String name) {
-    public String warning() {
-        return type + "." + name + " takes the values of the former field " + formerName
-                + ", because it has that field's position and type. " + advice();
-    }
-
-    private String advice() {
-        return "If the field was renamed, add " + DeclarationAdvice.renamedField(type, formerName, name)
+    /** Describes the replacement for a version that is known to be the newer one. */
+    public String problem() {
+        return type + "." + name + " has replaced the field " + formerName + ". If the field was renamed, add "
+                + DeclarationAdvice.renamedField(type, formerName, name)
                 + ". If its meaning has changed, use migrate. Otherwise add "
                 + DeclarationAdvice.droppedField(type, formerName);
     }
 
+    /** Describes the replacement for two versions whose order is unknown. */
     public String refusal() {
-        return type + "." + name + " has replaced the field " + formerName + ". " + advice() + ". If " + formerName
-                + " is the newer field, swap the names, and change the newer version";
+        return problem() + ". If " + formerName + " is the newer field, swap the names, and change the newer version";
+    }
+
+    /** Tells whether the renames contain this replacement, or its reverse, which a rollback needs. */
+    public boolean isAmong(Collection<ReplacedField> renames) {
+        return renames.contains(this) || renames.contains(new ReplacedField(type, name, formerType, formerName));
     }
 
     /** Returns a copy of a schema that declares the given replacements as renames, in both directions. */

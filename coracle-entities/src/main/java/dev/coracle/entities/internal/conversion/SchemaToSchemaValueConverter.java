@@ -5,6 +5,7 @@ import dev.coracle.entities.internal.conversion.SchemaTypeNode.Field;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -63,7 +64,10 @@ public final class SchemaToSchemaValueConverter {
     /** One message per written type whose revision is higher than the reader's. Each such type is a problem too. */
     public final Set<String> laterRevisions = new LinkedHashSet<>();
 
-    /** The fields that are assumed to be renamed, judging by their position and type, by {@code Type.field}. */
+    /**
+     * The fields that this conversion treats as renamed because of their position and type, by {@code Type.field}.
+     * Earlier releases accepted such renames. A conversion with any other one must not be used.
+     */
     public final Map<String, ReplacedField> assumedRenames = new LinkedHashMap<>();
 
     /** The fields that were replaced in their position, whether or not a rename is assumed. */
@@ -493,6 +497,11 @@ public final class SchemaToSchemaValueConverter {
             }
             return getters.stream().map(getter -> getter.apply(values)).toList();
         };
+    }
+
+    /** Returns the assumed renames that are not among those that a shard has accepted. */
+    public Stream<ReplacedField> renamesOtherThan(Collection<ReplacedField> accepted) {
+        return assumedRenames.values().stream().filter(field -> !field.isAmong(accepted));
     }
 
     /** Returns, for each field of the target type, the matching field of the source type, or null if there is none. */

@@ -192,6 +192,9 @@ final class RoleHistory {
         }
         problems.addAll(deletedDeclarationsOf(entry, satisfied, isChecked));
         problems.addAll(changedInputsOf(entry));
+        conversionOf(entry)
+                .renamesOtherThan(SchemaNotes.renamesOf(entries))
+                .forEach(field -> problems.add(field.problem()));
         return problems;
     }
 

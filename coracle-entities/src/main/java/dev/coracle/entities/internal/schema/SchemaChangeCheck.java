@@ -110,20 +110,6 @@ record SchemaChangeCheck(RecordedSchemas recorded, List<RoleHistory> topics, boo
                 check.problems().stream(), topics.stream().flatMap(topic -> topic.forgottenRevisions().stream()));
     }
 
-    /**
-     * Returns a warning for each field that is assumed to be renamed, because a new field has its position and type.
-     */
-    List<String> assumedRenames() {
-        return recorded.history.entries().stream()
-                .filter(Entry::isLive)
-                .map(recorded::conversionOf)
-                .filter(Objects::nonNull)
-                .flatMap(conversion -> conversion.assumedRenames.values().stream())
-                .map(ReplacedField::warning)
-                .distinct()
-                .toList();
-    }
-
     /** Returns a warning for each former state or row that only the shard's history keeps from being misread. */
     List<String> outdatedBackups() {
         return recorded.history.entries().stream()
@@ -237,14 +223,6 @@ record SchemaChangeCheck(RecordedSchemas recorded, List<RoleHistory> topics, boo
                                 : "Add .migrate(")
                         + recorded.schemaOf(entry).type + ".class, " + current + ".class, old -> ...)");
             }
-            // A new field in the position of a missing one is normally assumed to be a rename. Report a problem instead
-            // if the old field is missing because of a rollback, since the two fields are then unrelated.
-            new SchemaNotes(entry.notes())
-                    .unknownFields.stream()
-                            .map(conversion.assumedRenames::get)
-                            .filter(Objects::nonNull)
-                            .map(ReplacedField::warning)
-                            .forEach(problems::add);
         }
         Set<String> used = recorded.declarationsFor(entry);
         RoleHistory role = recorded.historyOf(entry.role());

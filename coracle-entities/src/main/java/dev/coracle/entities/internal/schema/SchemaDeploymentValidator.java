@@ -6,6 +6,7 @@ import dev.coracle.entities.internal.format.EventSchemaHistory;
 import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -119,10 +120,8 @@ public final class SchemaDeploymentValidator {
         RecordedSchemas recorded = check.recorded();
         List<String> undeclared =
                 new ArrayList<>(isRollback ? check.undeclaredEventChanges() : check.undeclaredChanges());
-        List<String> skipped = isRollback ? List.of() : check.missingRevisions().skippedFunctions();
-        // A deployed function looks new to an old backup, so a shard only warns.
-        if (!check.mayBeBackup()) {
-            undeclared.addAll(0, skipped);
+        if (!isRollback) {
+            undeclared.addAll(0, check.missingRevisions().skippedFunctions());
         }
         List<String> sentences = new ArrayList<>(undeclared);
         if (!untagged.isEmpty()) {
@@ -133,8 +132,6 @@ public final class SchemaDeploymentValidator {
         String subject = "the schema of the entity type \"" + own.typeName + "\" has changed. ";
         if (sentences.isEmpty()) {
             if (!isRollback) {
-                skipped.forEach(own::warnOfMisreading);
-                check.assumedRenames().forEach(text -> own.warnOnce(subject + text));
                 check.outdatedBackups().forEach(text -> own.warnOnce(subject + text));
             }
             return "";

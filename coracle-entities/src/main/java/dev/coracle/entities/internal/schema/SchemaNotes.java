@@ -39,7 +39,7 @@ final class SchemaNotes {
     /** The fields that are renamed or dropped before they reach a function. */
     final Set<FunctionInputField> inputFields = new LinkedHashSet<>();
 
-    /** The undeclared renames that the shard has accepted. */
+    /** The undeclared renames that the shard accepted under an earlier release. */
     final Set<ReplacedField> renames = new LinkedHashSet<>();
 
     /** A result's fields, as {@code Type.field}, that any later version has renamed or dropped. */
@@ -73,6 +73,13 @@ final class SchemaNotes {
                 default -> unknownFields.add(note);
             }
         }
+    }
+
+    /** Returns the undeclared renames that the notes of these schemas list. */
+    static Set<ReplacedField> renamesOf(List<Entry> entries) {
+        Set<ReplacedField> renames = new LinkedHashSet<>();
+        entries.forEach(entry -> renames.addAll(new SchemaNotes(entry.notes()).renames));
+        return renames;
     }
 
     /** Returns the names of the types that a function has replaced in the given generation, or before it. */

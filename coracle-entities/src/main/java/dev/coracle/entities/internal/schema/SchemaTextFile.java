@@ -61,7 +61,6 @@ public final class SchemaTextFile {
             SchemaChangeCheck check = new SchemaChangeCheck(recorded);
             List<String> problems = new ArrayList<>(check.newFunctionsWithoutRevisions());
             problems.addAll(check.undeclaredChanges());
-            problems.addAll(check.assumedRenames());
             if (problems.isEmpty()) {
                 problems.addAll(check.changesThatOutdateBackups());
             }

@@ -270,10 +270,6 @@ public final class SchemaVersion {
         return names;
     }
 
-    void warnOfMisreading(String cause) {
-        warnOnce("the entity type \"" + typeName + "\" may misread values. " + cause);
-    }
-
     void warnOnce(String text) {
         if (isNew(text)) {
             LoggerFactory.getLogger(Entities.class).warn(text);

@@ -16,6 +16,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -34,7 +35,7 @@ public final class ShardValueReader {
     private record Caller(VersionedCodec codec, long writer, long reader) {}
 
     private final RecordedSchemas recorded;
-    private final Set<ReplacedField> acceptedRenames = new LinkedHashSet<>();
+    private final Set<ReplacedField> acceptedRenames;
 
     // The keys of these caches are limited to recorded schemas and those of the running version.
     private final Map<Key, Optional<Reading>> readings = new ConcurrentHashMap<>();
@@ -44,7 +45,15 @@ public final class ShardValueReader {
 
     ShardValueReader(RecordedSchemas recorded) {
         this.recorded = recorded;
-        recorded.history.entries().forEach(entry -> acceptedRenames.addAll(new SchemaNotes(entry.notes()).renames));
+        acceptedRenames = SchemaNotes.renamesOf(recorded.history.entries());
+        if (recorded.history.current() == recorded.own.id) {
+            // Release ead0210e accepted renames without noting them.
+            recorded.history.entries().stream()
+                    .filter(Entry::isLive)
+                    .map(recorded::conversionOf)
+                    .filter(Objects::nonNull)
+                    .forEach(conversion -> acceptedRenames.addAll(conversion.assumedRenames.values()));
+        }
     }
 
     @Nullable
@@ -73,20 +82,10 @@ public final class ShardValueReader {
                 && isUnknownCommand(writer)) {
             refuse(conversion.ambiguities.possiblyWidened);
         }
-        if (!conversion.assumedRenames.isEmpty() && codec.equals(recorded.own.requests) && isQuery(writer)) {
-            // No deployment checks the fields of a query, so nothing has warned of these assumptions.
-            refuse(conversion.assumedRenames.values().stream()
-                    .filter(field -> !acceptedRenames.contains(field))
-                    .map(ReplacedField::refusal)
-                    .toList());
+        if (reading == null) {
+            refuseRenames(conversion, acceptedRenames);
         }
         return conversion;
-    }
-
-    private boolean isQuery(ValueSchema request) {
-        return request.type.fieldNames().stream()
-                .map(recorded::classNamed)
-                .allMatch(own -> own != null && !own.isCommand());
     }
 
     /** Returns true if the shard has run a command from before a function, but never with the given schema. */
@@ -107,11 +106,11 @@ public final class ShardValueReader {
         if (readingOf(codec, writer, mode) == null) {
             refuse(conversion.ambiguities.possiblyOlder);
             refuse(new MergedTypesCheck(true).add(conversion, List.of()).problems());
-            new MissingRevisionCheck().add(conversion).skippedFunctions().forEach(recorded.own::warnOfMisreading);
+            refuse(new MissingRevisionCheck().add(conversion).skippedFunctions());
         }
     }
 
-    /** Returns the schema to send with a query's result. It declares the renames that the shard has accepted. */
+    /** Returns the schema to send with a value. It declares the renames that the shard has accepted. */
     public ValueSchema withAcceptedRenames(ValueSchema result) {
         return acceptedRenames.isEmpty()
                 ? result
@@ -125,7 +124,7 @@ public final class ShardValueReader {
     public byte[] forCaller(VersionedCodec codec, byte[] value, ValueSchema writer, long callersId) {
         Reading reading = readingOf(codec, writer, Mode.LENIENT);
         if (reading == null) {
-            return writer.inline(value);
+            return withAcceptedRenames(writer).inline(value);
         }
         ValueSchema callers = recorded.schemas.get(callersId);
         Reading caller = callers == null ? null : readingOf(codec, callers, Mode.LENIENT);
@@ -147,7 +146,7 @@ public final class ShardValueReader {
         if (!canReadOwn
                 || !isLossless
                 || reading.conversion.hasSameEffect(codec.conversionFrom(writer, Mode.LENIENT))) {
-            return writer.inline(value);
+            return withAcceptedRenames(writer).inline(value);
         }
         try {
             return codec.schema.inline(reading.conversion.convert(value, writer, codec.schema));
@@ -253,6 +252,12 @@ public final class ShardValueReader {
                                 role.conversionOf(entry, key.mode),
                                 // Deployments are checked only against live schemas, but callers may send retired ones.
                                 recorded.checkOfRetired(role).refusalsOf(entry))));
+    }
+
+    static void refuseRenames(SchemaToSchemaValueConverter conversion, Collection<ReplacedField> accepted) {
+        if (!conversion.assumedRenames.isEmpty()) {
+            refuse(conversion.renamesOtherThan(accepted).map(ReplacedField::refusal).toList());
+        }
     }
 
     static void refuse(Collection<String> reasons) {

@@ -90,6 +90,9 @@ final class TopicHistory {
                 entry == null ? codec.conversionFrom(writer, Mode.STRICT) : history.conversionOf(entry);
         ShardValueReader.refuse(entry == null ? conversion.ambiguities.possiblyNewer : check.refusalsOf(entry));
         ShardValueReader.refuse(conversion.ambiguities.forgottenRevisions);
+        if (entry == null) {
+            ShardValueReader.refuseRenames(conversion, List.of());
+        }
         return conversion;
     }
 

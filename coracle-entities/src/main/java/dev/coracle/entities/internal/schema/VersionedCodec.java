@@ -125,10 +125,13 @@ public final class VersionedCodec {
     @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // The caller chose the codec for T.
     public <T extends @Nullable Object> T read(byte[] value, ShardResponse answer) {
         SchemaTaggedValue tagged = new SchemaTaggedValue(value);
-        return (T)
-                (tagged.isInline()
-                        ? decode(tagged.value(), ValueSchema.of(tagged), Mode.LENIENT)
-                        : plain.read(value, answer));
+        if (!tagged.isInline()) {
+            return (T) plain.read(value, answer);
+        }
+        // The leader's schema declares the renames that its shard has accepted.
+        ValueSchema writer = ValueSchema.of(tagged);
+        ShardValueReader.refuseRenames(conversionFrom(writer, Mode.LENIENT), List.of());
+        return (T) decode(tagged.value(), writer, Mode.LENIENT);
     }
 
     /** Throws if a query's result would need an assumption. Unlike stored values, no deployment has checked it. */
