@@ -140,7 +140,7 @@ class MissingRevisionTest {
             return EntityType.of("accounts", Account.class, Request.class)
                     .migrate(Price.class, Money.class, old -> new Money(old.euros() * 100L))
                     .migrate(OldMoney.class, Money.class, old -> new Money(old.cents()))
-.reviewedMigrations(Money.class, 2);
+                    .reviewedMigrations(Money.class, 2);
         }
     }
 

@@ -216,7 +216,12 @@ final class RedeployableShard implements EntityShardRouter.Shard {
                     List<String> notes = new ArrayList<>(entry.notes());
                     edit.accept(notes);
                     return new SchemaHistory.Entry(
-                            entry.role(), entry.schemaId(), entry.isUntagged(), entry.isLive(), entry.declarations(), notes);
+                            entry.role(),
+                            entry.schemaId(),
+                            entry.isUntagged(),
+                            entry.isLive(),
+                            entry.declarations(),
+                            notes);
                 })
                 .toList();
     }

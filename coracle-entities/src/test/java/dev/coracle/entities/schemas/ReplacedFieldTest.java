@@ -48,7 +48,8 @@ class ReplacedFieldTest {
     void aCallerThatWasNeverDeployedNeitherReadsNorWritesTheField() {
         var account = shard.caller(Held.BARE).of("a");
         assertThatThrownBy(() -> account.find().join()).hasMessageContaining("has replaced the field");
-        assertThatThrownBy(() -> account.call(new Held.Put(new Held.Account("Bob", 7))).join())
+        assertThatThrownBy(() ->
+                        account.call(new Held.Put(new Held.Account("Bob", 7))).join())
                 .hasMessageContaining("has replaced the field");
         assertThat(shard.caller(Named.BARE).of("a").find().join()).contains(STORED);
     }

@@ -2,7 +2,6 @@ package dev.coracle.entities.internal.schema;
 
 import dev.coracle.entities.internal.conversion.MergedTypesCheck;
 import dev.coracle.entities.internal.conversion.MissingRevisionCheck;
-import dev.coracle.entities.internal.conversion.ReplacedField;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
 import dev.coracle.entities.internal.conversion.SchemaTypeNode;
 import dev.coracle.entities.internal.conversion.ValueSchema;

@@ -6,7 +6,6 @@ import dev.coracle.entities.internal.format.EventSchemaHistory;
 import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

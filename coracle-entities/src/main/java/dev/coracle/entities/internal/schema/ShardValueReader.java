@@ -12,10 +12,8 @@ import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.SchemaHistory;
 import dev.coracle.entities.internal.format.SchemaHistory.Entry;
 import java.util.Collection;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -256,7 +254,10 @@ public final class ShardValueReader {
 
     static void refuseRenames(SchemaToSchemaValueConverter conversion, Collection<ReplacedField> accepted) {
         if (!conversion.assumedRenames.isEmpty()) {
-            refuse(conversion.renamesOtherThan(accepted).map(ReplacedField::refusal).toList());
+            refuse(conversion
+                    .renamesOtherThan(accepted)
+                    .map(ReplacedField::refusal)
+                    .toList());
         }
     }
 
