@@ -24,4 +24,6 @@ module dev.coracle {
     exports dev.coracle.internal.status to
             dev.coracle.etcd,
             dev.coracle.metrics;
+    exports dev.coracle.internal.tls to
+            dev.coracle.etcd;
 }

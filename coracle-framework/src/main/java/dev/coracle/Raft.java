@@ -21,7 +21,7 @@ import dev.coracle.internal.membership.TransferLeadershipTask;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.rpc.HungSnapshotCaptureDetector;
-import dev.coracle.internal.status.MemberAdvice;
+import dev.coracle.internal.status.MemberAccessor;
 import dev.coracle.internal.status.SafeStopEvaluator;
 import dev.coracle.internal.verify.ClusterStateVerifier;
 import dev.coracle.node.RaftNode;
@@ -75,7 +75,9 @@ import org.jspecify.annotations.Nullable;
 public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         implements Proposer<C, R>, AutoCloseable {
     static {
-        MemberAdvice.setAccessor(member -> ((Raft<?, ?, ?>) member).advice());
+        MemberAccessor.install(
+                member -> ((Raft<?, ?, ?>) member).advice(),
+                member -> ((Raft<?, ?, ?>) member).engineOrRoot().settings().insecure);
     }
 
     // Exactly one of the next two fields is non-null.

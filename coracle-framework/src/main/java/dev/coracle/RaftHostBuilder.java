@@ -496,6 +496,12 @@ public final class RaftHostBuilder {
         return this;
     }
 
+    /** Sets whether the host may listen beyond loopback without mutual TLS. See {@link RaftBuilder#insecure}. */
+    public RaftHostBuilder insecure(boolean value) {
+        root.insecure(value);
+        return this;
+    }
+
     /**
      * Starts the host and the replicas in its data directory. This method blocks as described for
      * {@link RaftBuilder#start()}.

@@ -58,6 +58,7 @@ class TlsCommandTest {
     void theStatusNamesAnEtcdPortWhileItIsOpen() throws Exception {
         try (RaftHost host = RaftHost.builder()
                         .raftAddress("127.0.0.1:" + Ports.free())
+                        .insecure(true)
                         .dataDirectory(folder)
                         .segmentBytes(1 << 20)
                         .group(Store.GROUP, Store.TYPE)
@@ -86,7 +87,10 @@ class TlsCommandTest {
         int port = Ports.free();
         String address = "127.0.0.1:" + port;
         try (Store store = Store.start(member -> {
-            member.raftAddress(host + ":" + port).advertiseAddress(address).inMemory();
+            member.raftAddress(host + ":" + port)
+                    .advertiseAddress(address)
+                    .inMemory()
+                    .insecure(open);
             if (tls) {
                 member.tlsFile(file);
             }
@@ -97,7 +101,7 @@ class TlsCommandTest {
                 String status = tls
                         ? run(0, "cluster", "status", "--at=" + address, "--tls-file=" + savedOnWindows)
                         : run(0, "cluster", "status", "--at=" + address);
-                assertThat(status.contains("advice: the Raft port is open without TLS"))
+                assertThat(status.contains("advice: the Raft port is open without mutual TLS"))
                         .as(status)
                         .isEqualTo(open);
             });

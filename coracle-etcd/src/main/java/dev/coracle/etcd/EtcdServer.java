@@ -18,7 +18,8 @@ import dev.coracle.etcd.internal.service.KvService;
 import dev.coracle.etcd.internal.service.LeaseService;
 import dev.coracle.etcd.internal.service.LockService;
 import dev.coracle.etcd.internal.watch.WatchStream;
-import dev.coracle.internal.status.MemberAdvice;
+import dev.coracle.internal.status.MemberAccessor;
+import dev.coracle.internal.tls.OpenPortGuard;
 import dev.coracle.node.transport.DaemonThreadFactory;
 import dev.coracle.store.Store;
 import dev.coracle.transport.grpc.internal.support.ClassLoaderLeakGuard;
@@ -52,7 +53,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The server implements KV, Watch, Lease, Lock, Election, MemberList and Status. Other calls fail with
  * {@code UNIMPLEMENTED} and a message that names an alternative. There are no users or roles: any client that can
- * connect may read and write all keys.
+ * connect may read and write all keys. A URL beyond loopback therefore needs {@linkplain Builder#tls(TlsFiles) mutual
+ * TLS}, unless the store's member or host is {@linkplain dev.coracle.RaftBuilder#insecure insecure}.
  *
  * <p>Each URL serves gRPC, including the gRPC health service, etcd's JSON gateway under {@code /v3}, and the endpoints
  * {@code /version}, {@code /health}, {@code /livez}, {@code /readyz} and {@code /metrics}.
@@ -67,6 +69,7 @@ public final class EtcdServer implements AutoCloseable {
         private final List<URI> listenUrls;
         private List<URI> advertisedUrls = List.of();
         private @Nullable ServerCredentials tls;
+        private boolean admitsAnyTlsClient;
         private @Nullable Supplier<String> metrics;
         private boolean allowMoveLeader;
         private Duration watchProgressNotifyInterval = Duration.ofSeconds(5);
@@ -100,18 +103,21 @@ public final class EtcdServer implements AutoCloseable {
 
         /**
          * Enables TLS on the {@code https} URLs without client authentication. Any client that can reach them may read
-         * and write all keys.
+         * and write all keys. These URLs may then be beyond loopback, even if the member is not {@code insecure}.
          */
         public Builder tlsWithoutClientCertificates(TlsFiles files) {
             TlsServerCredentials mutual = (TlsServerCredentials) files.server();
-            return tls(TlsServerCredentials.newBuilder()
+            tls(TlsServerCredentials.newBuilder()
                     .keyManager(mutual.getKeyManagers().toArray(KeyManager[]::new))
                     .build());
+            admitsAnyTlsClient = true;
+            return this;
         }
 
         /** Enables TLS on the {@code https} URLs, using the given gRPC credentials. */
         public Builder tls(ServerCredentials credentials) {
             tls = Objects.requireNonNull(credentials, "credentials");
+            admitsAnyTlsClient = false;
             return this;
         }
 
@@ -175,8 +181,8 @@ public final class EtcdServer implements AutoCloseable {
          *
          * @param store a store returned by {@link Store#start} or {@link Store.Builder#on}
          * @throws IOException if the server cannot listen on one of the URLs
-         * @throws IllegalArgumentException if the store is only a client, or the TLS settings do not match the URL
-         *     schemes
+         * @throws IllegalArgumentException if the store is only a client, the TLS settings do not match the URL
+         *     schemes, or a URL beyond loopback lacks mutual TLS and the member is not {@code insecure}
          * @throws IllegalStateException if the application's gRPC libraries are incompatible with each other, or the
          *     host's replica of the store is not running
          */
@@ -241,14 +247,24 @@ public final class EtcdServer implements AutoCloseable {
             ServerCredentials credentials = ClientUrls.isEncrypted(url)
                     ? Objects.requireNonNull(settings.tls)
                     : InsecureServerCredentials.create();
+            boolean open = OpenPortGuard.isOpen(ClientUrls.address(url), credentials);
+            boolean allowed =
+                    (ClientUrls.isEncrypted(url) && settings.admitsAnyTlsClient) || MemberAccessor.isInsecure(raft);
+            if (open && !allowed) {
+                throw new IllegalArgumentException(
+                        "URL to listen at: " + url + " is not a loopback address, and without"
+                                + " mutual TLS anyone who can reach it could read and change all keys. Either run `coracle tls init"
+                                + " cluster.pem` and use an https URL with tls(TlsFiles.shared(file)), or accept the risk with the"
+                                + " member's setting insecure or CORACLE_INSECURE=true");
+            }
             InetSocketAddress address = ports.listen(url, credentials, methods, gateway);
             URI bound = ClientUrls.withPort(url, address.getPort());
             urls.add(bound);
-            if (!address.getAddress().isLoopbackAddress() && admitsAnyone(credentials)) {
+            if (open) {
                 String advice = "etcd's API at " + bound + " is open without mutual TLS, so anyone who can reach it"
                         + " can read and change all keys; use an https URL with client certificates";
                 LoggerFactory.getLogger(EtcdServer.class).warn(advice);
-                adviceRemovals.add(MemberAdvice.add(raft, advice));
+                adviceRemovals.add(MemberAccessor.addAdvice(raft, advice));
             }
         }
         advertiser.advertise(
@@ -267,12 +283,6 @@ public final class EtcdServer implements AutoCloseable {
                         task -> DaemonThreadFactory.named("coracle-etcd-close")
                                 .newThread(task)
                                 .start());
-    }
-
-    private static boolean admitsAnyone(ServerCredentials credentials) {
-        return credentials instanceof InsecureServerCredentials
-                || (credentials instanceof TlsServerCredentials tls
-                        && tls.getClientAuth() != TlsServerCredentials.ClientAuth.REQUIRE);
     }
 
     private void addServices(Builder settings, ClientUrlAdvertiser advertiser) {

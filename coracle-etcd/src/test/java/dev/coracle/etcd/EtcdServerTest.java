@@ -136,6 +136,30 @@ class EtcdServerTest extends Served {
     }
 
     @Test
+    void aUrlBeyondLoopbackNeedsTlsOrAnInsecureMember(@TempDir Path folder) throws Exception {
+        TlsFiles tls = files(keyStore(folder, "server"), keyStore(folder, "friend"));
+        for (EtcdServer.Builder open : List.of(
+                EtcdServer.builder("http://0.0.0.0:0"),
+                EtcdServer.builder("https://127.0.0.1:0", "http://0.0.0.0:0").tlsWithoutClientCertificates(tls))) {
+            assertThatThrownBy(() -> open.start(store))
+                    .isInstanceOf(IllegalArgumentException.class)
+                    .hasMessageContainingAll("http://0.0.0.0:0", "coracle tls init", "insecure");
+        }
+        try (Store insecure = Store.start(
+                        member -> member.raftAddress("127.0.0.1:0").inMemory().insecure(true));
+                Store secure = Members.found();
+                EtcdServer plain = EtcdServer.builder("http://0.0.0.0:0").start(insecure);
+                EtcdServer mutual =
+                        EtcdServer.builder("https://0.0.0.0:0").tls(tls).start(secure);
+                EtcdServer encrypted = EtcdServer.builder("https://0.0.0.0:0")
+                        .tlsWithoutClientCertificates(tls)
+                        .start(secure)) {
+            assertThat(List.of(plain, mutual, encrypted))
+                    .allMatch(each -> each.urls().get(0).getPort() > 0);
+        }
+    }
+
+    @Test
     void membersListEachOtherAndWithoutALeaderOnlyServeWhatNeedsNone() throws Exception {
         try (Store first = Members.found();
                 Store second = Members.join(first);

@@ -3,10 +3,12 @@ package dev.coracle.metrics;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Protects the status page's actions against cross-site request forgery (CSRF).
+ * Protects a web port against requests that other sites make a browser send. {@link #refusal} prevents cross-site
+ * request forgery (CSRF), and {@link #hostRefusal} prevents DNS rebinding.
  *
  * <p>If a request has a {@code Sec-Fetch-Site} header, that header determines whether the request is allowed. Browsers
  * omit the header over plain HTTP. In that case, the {@code Origin} header must match {@code Host} or
@@ -21,8 +23,29 @@ import org.jspecify.annotations.Nullable;
 public final class OriginGuard {
     private static final Set<String> SAFE_METHODS = Set.of("GET", "HEAD", "OPTIONS");
     private static final String RULE = "cross-site requests are not allowed";
+    private static final Pattern LOCAL_NAME_OR_IP = Pattern.compile("(?i)localhost|[0-9.]+|\\[[0-9a-f:.]+]");
 
     private OriginGuard() {}
+
+    /**
+     * Checks the {@code Host} header of a request to a server that listens on loopback. A site that makes its own name
+     * resolve to a loopback address passes all origin checks, but the browser sends that name as the host. This method
+     * therefore accepts only {@code localhost}, IP addresses, and the name at which the server listens. Returns the
+     * reason as plain text if the request must be refused with status 403, or an empty optional if it may be served.
+     *
+     * @param listenHost the host name or IP address at which the server listens, without a port
+     * @param headers returns the value of the request header with the given name, or null
+     */
+    public static Optional<String> hostRefusal(String listenHost, Function<String, @Nullable String> headers) {
+        String host = headers.apply("Host");
+        // Browsers always send the header.
+        String name = host == null ? listenHost : host.replaceFirst(":\\d*$", "");
+        return name.equalsIgnoreCase(listenHost)
+                        || LOCAL_NAME_OR_IP.matcher(name).matches()
+                ? Optional.empty()
+                : Optional.of("Host \"" + host + "\" must be localhost or an IP address, because this port listens on"
+                        + " loopback. A reverse proxy should send such a Host, and the browser's in X-Forwarded-Host");
+    }
 
     /**
      * Checks an HTTP request for cross-site request forgery. Returns the reason as plain text if the request must be

@@ -43,6 +43,21 @@ class OriginGuardTest {
         assertThat(OriginGuard.refusal("GET", parse(headers)::get)).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"localhost", "LocalHost:8001", "127.0.0.1:8001", "10.0.0.1", "[::1]", "[::1]:80", "box:8001"})
+    void aLoopbackPortAcceptsNamesThatNoOtherSiteControls(String host) {
+        assertThat(OriginGuard.hostRefusal("box", Map.of("Host", host)::get)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"other.test", "other.test:8001", "localhost.other.test", "127.0.0.1.other.test", "cafe.de", ""})
+    void aLoopbackPortRefusesOtherNames(String host) {
+        Map<String, String> headers = Map.of("Host", host, "X-Forwarded-Host", "localhost");
+        assertThat(OriginGuard.hostRefusal("box", headers::get)).isPresent();
+    }
+
     private static Map<String, String> parse(String text) {
         Map<String, String> headers = new HashMap<>();
         for (String header : text.split(";", -1)) {

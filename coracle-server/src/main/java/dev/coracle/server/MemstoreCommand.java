@@ -87,7 +87,7 @@ public class MemstoreCommand implements Callable<Integer> {
         RaftBuilder<MapCommand, Boolean, MapStateMachine> builder =
                 member.builder(store, config).storageObserver(observer).listener(observer);
         MemstoreHttpRoutes routes = new MemstoreHttpRoutes(member.maxEntryBytes(), process.webRequests());
-        try (WebApi web = process.begin(logLevels, routes);
+        try (WebApi web = process.begin(member.isInsecure(), logLevels, routes);
                 Raft<MapCommand, Boolean, MapStateMachine> raft = builder.start();
                 MemberMeters meters = web == null ? null : new MemberMeters(raft, observer, store::registerMetrics)) {
             if (web != null && meters != null) {

@@ -83,7 +83,7 @@ public class StoreCommand implements Callable<Integer> {
         EtcdServer.Builder clients = member.etcd();
         Store.Builder builder = Store.builder();
         Optional.ofNullable(member.requestTimeout()).ifPresent(builder::requestTimeout);
-        try (WebApi web = process.begin(logLevels, StateMachineHttpRoutes.NONE);
+        try (WebApi web = process.begin(member.isInsecure(), logLevels, StateMachineHttpRoutes.NONE);
                 Store store = builder.start(settings);
                 MemberMeters meters = web == null && clients == null
                         ? null

@@ -98,7 +98,15 @@ class MemstoreCommandTest {
                 .isEqualTo(1);
         assertThat(err.toString()).startsWith("memstore: --peer-addr: 127.0.0.1:8 is this member's own address");
         // TEST-NET-1, which no machine has.
-        assertThat(run("--raft-addr", "192.0.2.1:8", "--data-dir", data)).isEqualTo(1);
+        assertThat(run(
+                        "--raft-addr",
+                        "192.0.2.1:8",
+                        "--advertise-addr",
+                        "127.0.0.1:8",
+                        "--insecure",
+                        "--data-dir",
+                        data))
+                .isEqualTo(1);
         assertThat(err.toString())
                 .startsWith("memstore: cannot listen: --raft-addr: 192.0.2.1:8: ")
                 .contains(". It must be an address of this machine, with a free port");

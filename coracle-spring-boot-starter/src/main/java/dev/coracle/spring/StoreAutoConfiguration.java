@@ -17,6 +17,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
@@ -105,7 +106,7 @@ public class StoreAutoConfiguration {
                     });
                 }
                 Store store = builder.start(member -> {
-                    member.applicationRunning(false);
+                    member.applicationRunning(false).insecure(isInsecure(properties, environment));
                     properties.applyTo(member, ConfigurableRaftGroup.STORE);
                     beans.getBeanProvider(BackupTarget.class).ifAvailable(member::backupTarget);
                     beans.getBeanProvider(RequestObserver.class).ifUnique(member::requestObserver);
@@ -120,6 +121,15 @@ public class StoreAutoConfiguration {
                 throw new MemberNotStartedException(SUBJECT, e);
             }
         }
+    }
+
+    /** Returns the store's own {@code insecure} property if it is set, and otherwise that of the whole process. */
+    static boolean isInsecure(RaftProperties store, Environment environment) {
+        return store.insecure() != null
+                ? store.insecure()
+                : Binder.get(environment)
+                        .bind(ConfigurableRaftGroup.APPLICATION.nameOf("insecure"), Boolean.class)
+                        .orElse(false);
     }
 
     /**

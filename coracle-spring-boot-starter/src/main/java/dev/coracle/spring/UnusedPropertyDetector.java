@@ -86,6 +86,10 @@ record UnusedPropertyDetector(
     }
 
     private String ofApplication(String setting) {
+        // A store inherits this setting, and as an environment variable it also reaches the application's own members.
+        if (setting.equals("insecure")) {
+            return "";
+        }
         if (parts.host()) {
             return ofTypes(setting);
         }

@@ -61,7 +61,7 @@ class UnusedSettingsTest {
             max-snapshot-transfers=7 snapshot-bytes-per-second=7MB segment-bytes=7MB max-entry-bytes=7MB max-pending-bytes=7MB
             daemon-threads=false application-version=7 effects-since=7 max-effect-bytes=7MB keep-keys=7h
             backup.keep=3 accept-codec-shape=shape-1a2b3c4d skip-entry=7:7 certificate-roles=true ssl.bundle=missing
-            tls-file=missing client.repeat-lost-queries=false""".split("\\s+"));
+            tls-file=missing insecure=true client.repeat-lost-queries=false""".split("\\s+"));
 
     private static final List<String> OTHER_VALUES = List.of(
             "host.shards.missing=2",
@@ -147,7 +147,8 @@ class UnusedSettingsTest {
         // files.
         values.removeIf(value -> (!hasStore && value.startsWith("store."))
                 || (shape.name().endsWith("HOST") && value.matches("(data-directory|in-memory|store.raft-address)=.*"))
-                || (shape == Shape.MACHINE_ON_HOST && value.startsWith("host.repair")));
+                || (shape == Shape.MACHINE_ON_HOST && value.startsWith("host.repair"))
+                || (shape.name().matches("CLIENT|STORE|STORE_CLIENT") && value.startsWith("insecure")));
         shape.application().run(context -> {
             assertThat(warnings.lines).noneMatch(line -> line.contains("no effect") || line.contains("does not use"));
             var beans = context.getBeanFactory();

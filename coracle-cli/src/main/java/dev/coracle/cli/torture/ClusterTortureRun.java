@@ -242,6 +242,8 @@ final class ClusterTortureRun implements TortureRun {
         List<String> launch = new ArrayList<>();
         if (lab.network() != null) {
             launch.addAll(lab.network().prefix(index));
+            // Unlike the option, the variable also works with older releases.
+            launch.addAll(List.of("env", "CORACLE_INSECURE=true"));
         }
         launch.addAll(
                 isNewer

@@ -6,6 +6,7 @@ import dev.coracle.RaftException;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.BadRequestResponse;
 import io.javalin.http.Context;
+import io.javalin.http.ForbiddenResponse;
 import io.javalin.http.NotFoundResponse;
 import io.javalin.http.ServiceUnavailableResponse;
 import java.util.concurrent.CompletableFuture;
@@ -20,6 +21,7 @@ final class WebApi {
     }
 
     void addTo(RoutesConfig routes) {
+        routes.before(WebApi::refuseOtherSites);
         routes.put("/store/{key}/{value}", this::put);
         routes.get("/store/{key}", this::get);
         routes.get("/leader", this::leader);
@@ -28,6 +30,14 @@ final class WebApi {
         routes.post("/leave", context -> whenDone(context, raft.leave()));
         routes.post("/transfer_leader/{id}", context -> whenDone(context, raft.transferLeadership(u64(context, "id"))));
         routes.exception(RaftException.class, WebApi::fail);
+    }
+
+    /** Keeps the pages of other sites from using this API through a browser on this machine. */
+    private static void refuseOtherSites(Context context) {
+        if (context.header("Origin") != null
+                || !String.valueOf(context.host()).matches("(localhost|[0-9.]+)(:\\d+)?")) {
+            throw new ForbiddenResponse("requests from other sites are not allowed");
+        }
     }
 
     /**

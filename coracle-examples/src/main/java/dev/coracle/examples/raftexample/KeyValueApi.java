@@ -31,6 +31,7 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.flow.FlowControlHandler;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
@@ -72,6 +73,7 @@ final class KeyValueApi implements AutoCloseable {
 
     private final RaftexampleNode node;
     private final RaftexampleOptions options;
+    private final String host;
     private final EventLoopGroup threads = new MultiThreadIoEventLoopGroup(2, NioIoHandler.newFactory());
     private final Channel port;
     private final AtomicInteger connections = new AtomicInteger();
@@ -82,6 +84,7 @@ final class KeyValueApi implements AutoCloseable {
     KeyValueApi(RaftexampleNode node, RaftexampleOptions options) throws IOException {
         this.node = node;
         this.options = options;
+        host = options.peerAddress().host();
         // Let HTTP connections use at most a quarter of the free file descriptors. The Raft port may use half of them,
         // and the log needs some too.
         int maxConnections = Math.min(MOST_CONNECTIONS, FileDescriptorCounter.free() / 4);
@@ -106,7 +109,10 @@ final class KeyValueApi implements AutoCloseable {
                                         new Requests());
                     }
                 })
-                .bind(options.port)
+                .bind(
+                        options.insecure
+                                ? new InetSocketAddress(options.port)
+                                : new InetSocketAddress(host, options.port))
                 .awaitUninterruptibly();
         if (!bound.isSuccess()) {
             ignore(threads.shutdownGracefully(0, 1, TimeUnit.SECONDS));
@@ -183,7 +189,10 @@ final class KeyValueApi implements AutoCloseable {
     private static void ignore(Future<?> ignored) {}
 
     private CompletableFuture<FullHttpResponse> answer(FullHttpRequest request) {
-        Optional<String> refusal = OriginGuard.refusal(request.method().name(), request.headers()::get);
+        Optional<String> otherHost =
+                options.insecure ? Optional.empty() : OriginGuard.hostRefusal(host, request.headers()::get);
+        Optional<String> refusal =
+                otherHost.or(() -> OriginGuard.refusal(request.method().name(), request.headers()::get));
         if (refusal.isPresent()) {
             return CompletableFuture.completedFuture(error(HttpResponseStatus.FORBIDDEN, refusal.get()));
         }

@@ -63,6 +63,12 @@ public final class Raftexample implements Callable<Integer> {
         if (options.requireData && WalLocation.find(new FileDisk(), log, null).isEmpty()) {
             throw new IllegalArgumentException("--require-data: there is no log in " + log);
         }
+        if (!options.insecure && !options.peerAddress().isLoopback()) {
+            throw new IllegalArgumentException("--cluster: " + options.peerAddress() + " is not a loopback address, and"
+                    + " anyone who can reach it could read and change all data, because raftexample has no TLS. Accept"
+                    + " the risk with --insecure or CORACLE_INSECURE=true, or run `coracle store` with a TLS file from"
+                    + " `coracle tls init`");
+        }
     }
 
     /** Runs the member until it stops. Returns 0 after a removal or a signal, and 1 after a failure. */

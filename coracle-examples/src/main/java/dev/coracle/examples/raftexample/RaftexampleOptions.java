@@ -1,6 +1,7 @@
 package dev.coracle.examples.raftexample;
 
 import dev.coracle.commands.DurationConverter;
+import dev.coracle.node.transport.HostPort;
 import dev.coracle.server.DirectoryConverter;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,8 +45,18 @@ final class RaftexampleOptions {
     @Option(
             names = {"--port", "-port"},
             defaultValue = "9121",
-            description = "the port of the key-value API. Default ${DEFAULT-VALUE}")
+            description = "the port of the key-value API, on the host of this node's URL. Default ${DEFAULT-VALUE}")
     int port;
+
+    @Option(
+            names = "--insecure",
+            arity = "0..1",
+            fallbackValue = "true",
+            defaultValue = "${env:CORACLE_INSECURE:-false}",
+            paramLabel = "BOOL",
+            description = "allow a URL beyond loopback, and serve the key-value API on all interfaces as the Go program"
+                    + " does. Anyone who can reach the ports can read and change all data")
+    boolean insecure;
 
     @Option(
             names = {"--join", "-join"},
@@ -93,6 +104,11 @@ final class RaftexampleOptions {
             converter = DirectoryConverter.class,
             description = "where the data directories are. Default: the current directory")
     Path directory = Path.of(".");
+
+    /** Returns the host and port of this node's URL. */
+    HostPort peerAddress() {
+        return HostPort.parse(peers.get((int) id - 1).replaceFirst("^.*://", ""), "--cluster:");
+    }
 
     static final class AckConverter implements ITypeConverter<Ack> {
         @Override

@@ -81,6 +81,14 @@ class MemstoreExampleTest {
         assertThat(send("GET", first, "/debug")).startsWith("200 {");
         assertThat(send("POST", first, "/transfer_leader/9")).startsWith("409 NOT_DONE: ");
 
+        HttpRequest ofOtherSite = HttpRequest.newBuilder(URI.create(second.url() + "/leave"))
+                .header("Origin", "http://other.test")
+                .POST(HttpRequest.BodyPublishers.noBody())
+                .build();
+        assertThat(client.send(ofOtherSite, HttpResponse.BodyHandlers.discarding())
+                        .statusCode())
+                .isEqualTo(403);
+
         assertThat(send("POST", second, "/leave")).isEqualTo("200 OK");
         assertThat(second.process().waitFor()).isZero();
     }

@@ -1,6 +1,7 @@
 package dev.coracle.examples.raftexample;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import dev.coracle.node.FileDisk;
@@ -25,6 +26,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.ConnectException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -37,6 +39,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -120,6 +124,32 @@ class RaftexampleTest {
             var answer = KeyValueClient.once(options.port, method, "/1", new byte[0], "Origin: http://other.test");
             assertThat(answer.status()).isEqualTo(403);
         }
+        assertThat(call(options, "GET /key HTTP/1.1\r\nHost: other.test\r\nIgnored:", ""))
+                .startsWith("HTTP/1.1 403 ");
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void theApiListensOnlyAtTheHostOfItsUrlUnlessItIsInsecure() throws Exception {
+        RaftexampleOptions options = options(1, List.of("http://127.0.0.1:" + Ports.free()));
+        RaftexampleNode node = start(options);
+        assertThatThrownBy(() -> new Socket("127.0.0.2", options.port).close()).isInstanceOf(ConnectException.class);
+
+        options.port = Ports.free();
+        options.insecure = true;
+        opened.add(new KeyValueApi(node, options));
+        new Socket("127.0.0.2", options.port).close();
+    }
+
+    @Test
+    void aUrlBeyondLoopbackIsRefusedBeforeTheDirectoryIsTouched() {
+        StringWriter err = new StringWriter();
+        int status = new CommandLine(new Raftexample())
+                .setErr(new PrintWriter(err))
+                .execute("--cluster", "http://0.0.0.0:" + Ports.free(), "--directory", directory.toString());
+        assertThat(status).isEqualTo(2);
+        assertThat(err.toString()).contains("is not a loopback address", "--insecure");
+        assertThat(directory).isEmptyDirectory();
     }
 
     @ParameterizedTest
@@ -388,7 +418,8 @@ class RaftexampleTest {
         assertThat(fails(2, "-id=x")).contains("'x' is not a long");
         assertThat(fails(2, "--unknown")).contains("Unknown option");
         assertThat(fails(2, "--timeout", "PT0S")).contains("--timeout: PT0S must be more than 0");
-        assertThat(fails(2, "--cluster", "ftp://a:1", "--directory", directory)).contains("its scheme must be http");
+        assertThat(fails(2, "--cluster", "ftp://127.0.0.1:1", "--directory", directory))
+                .contains("its scheme must be http");
         assertThat(fails(2, "--require-data", "--directory", directory, "--join=true"))
                 .contains("--require-data: there is no log in " + this.directory.resolve("raftexample-1"));
         Files.createDirectories(this.directory.resolve("raftexample-1"));

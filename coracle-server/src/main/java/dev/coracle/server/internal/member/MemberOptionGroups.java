@@ -15,7 +15,7 @@ final class MemberOptionGroups {
             new Group("Member", "raft-address advertise-address data-dir web-server config priority"),
             new Group("First start", "founders join learner replaces members companions dialect"),
             new Group("Safeguards", "cluster-name require-data"),
-            new Group("TLS", "tls-file cert key key-password-file cacert cert-roles"),
+            new Group("TLS", "tls-file cert key key-password-file cacert cert-roles insecure"),
             new Group(
                     "etcd's API",
                     "listen-client-urls advertise-client-urls client-cacert no-client-cert-auth allow-move-leader"

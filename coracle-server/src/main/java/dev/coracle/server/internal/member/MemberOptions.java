@@ -255,6 +255,12 @@ public abstract class MemberOptions {
                     "With --cert: enforces the role in each caller's certificate (member, client or administrator).")
     private boolean certificateRoles;
 
+    @Option(
+            names = "--insecure",
+            description = "Allows ports beyond loopback without mutual TLS, and serves the whole web API there. Anyone"
+                    + " who can reach such a port can read and change all data.")
+    private boolean insecure;
+
     /**
      * Creates the options for a command. The command's name also determines the default data directory and the table in
      * the settings file.
@@ -298,7 +304,8 @@ public abstract class MemberOptions {
                 .requireData(requireData)
                 .priority(priority)
                 .learner(learner)
-                .certificateRoles(certificateRoles);
+                .certificateRoles(certificateRoles)
+                .insecure(insecure);
         if (requestTimeout != null) {
             builder.requestTimeout(requestTimeout);
         }
@@ -376,6 +383,10 @@ public abstract class MemberOptions {
         return certificateRoles;
     }
 
+    public final boolean isInsecure() {
+        return insecure;
+    }
+
     public final @Nullable Duration requestTimeout() {
         return requestTimeout;
     }
@@ -414,6 +425,7 @@ public abstract class MemberOptions {
             case "ignoreCluster" -> "--ignore-cluster";
             case "requireData" -> "--require-data";
             case "certificateRoles" -> "--cert-roles";
+            case "insecure" -> "--insecure";
             case "tls" -> "--cert";
             case "tlsFile" -> "--tls-file";
             case "clusterName" ->

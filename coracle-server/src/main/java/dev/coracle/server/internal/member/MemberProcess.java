@@ -61,7 +61,9 @@ public final class MemberProcess {
     @Option(
             names = "--web-server",
             paramLabel = "HOST:PORT",
-            description = "The address of the web API; default: disabled.")
+            description =
+                    "The address of the web API. Beyond loopback, it serves only probes, metrics and a read-only page,"
+                            + " unless --insecure is given; default: disabled.")
     private @Nullable String webAddress;
 
     @Option(names = "--exit-with-parent", hidden = true, description = "Exits when standard input is closed.")
@@ -120,7 +122,8 @@ public final class MemberProcess {
      * the member. Otherwise the member could join its cluster and then fail because the web address is in use, which
      * would leave the cluster with a member that is down.
      */
-    public @Nullable WebApi begin(Consumer<String> logLevels, StateMachineHttpRoutes routes) throws IOException {
+    public @Nullable WebApi begin(boolean insecure, Consumer<String> logLevels, StateMachineHttpRoutes routes)
+            throws IOException {
         Runnable stop = () -> {
             told.complete(null);
             if (!started.get()) {
@@ -134,7 +137,7 @@ public final class MemberProcess {
         }
         Signals.onStop(stop);
         try {
-            return webHost == null ? null : new WebApi(webHost, webRequests, logLevels, routes);
+            return webHost == null ? null : new WebApi(webHost, insecure, webRequests, logLevels, routes);
         } catch (IOException e) {
             throw new IOException(CANNOT_LISTEN + "--web-server: " + e.getMessage(), e);
         }

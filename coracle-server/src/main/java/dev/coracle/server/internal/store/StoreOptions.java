@@ -38,8 +38,9 @@ public final class StoreOptions extends MemberOptions {
             paramLabel = "URL",
             split = "\\s*,\\s*",
             splitSynopsisLabel = ",",
-            description = "The URLs of etcd's API. http://HOST:PORT accepts any client, and https://HOST:PORT uses"
-                    + " --cert and requires client certificates; default: disabled.")
+            description =
+                    "The URLs of etcd's API. https://HOST:PORT uses --tls-file or --cert, and requires client"
+                            + " certificates. http://HOST:PORT accepts any client, and needs --insecure beyond loopback; default: disabled.")
     private List<String> listenUrls = List.of();
 
     @Option(
@@ -134,8 +135,17 @@ public final class StoreOptions extends MemberOptions {
         } else if (encrypted) {
             server.tls(clientTls());
         }
-        for (String url : listenUrls) {
-            probe(URI.create(url.strip()));
+        for (String listenUrl : listenUrls) {
+            URI url = URI.create(listenUrl.strip());
+            HostPort address = HostPort.parse(url.getRawAuthority(), LISTEN);
+            if (url.getScheme().equals("http") && !isInsecure() && !address.isLoopback()) {
+                throw new IllegalArgumentException(
+                        LISTEN + ": " + url + " is not a loopback address, and without mutual"
+                                + " TLS anyone who can reach it could read and change all keys. Either run `coracle tls init"
+                                + " cluster.pem` and use an https URL with --tls-file, or accept the risk with --insecure or"
+                                + " CORACLE_INSECURE=true");
+            }
+            probe(url, address);
         }
         return server;
     }
@@ -166,9 +176,8 @@ public final class StoreOptions extends MemberOptions {
      * Checks that a client URL's address can be bound. Called before the member starts, because a member that joined
      * its cluster and then failed to bind would leave the cluster with a member that is down.
      */
-    private static void probe(URI url) throws IOException {
+    private static void probe(URI url, HostPort address) throws IOException {
         try (ServerSocket socket = new ServerSocket()) {
-            HostPort address = HostPort.parse(url.getRawAuthority(), LISTEN);
             socket.bind(new InetSocketAddress(address.host(), address.port()));
         } catch (IOException e) {
             throw new IOException(MemberProcess.CANNOT_LISTEN + LISTEN + ": " + url + ": " + e.getMessage(), e);

@@ -1,7 +1,6 @@
 package dev.coracle.server.internal.web;
 
 import dev.coracle.RaftException;
-import dev.coracle.metrics.OriginGuard;
 import dev.coracle.server.internal.base.ServerLoggers;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
@@ -12,7 +11,7 @@ import io.javalin.http.NotFoundResponse;
 /**
  * Converts failures into HTTP error responses with an explanatory message.
  *
- * <p>The status is 400 for an invalid request; 403 for a change that the {@link OriginGuard} refuses; 404 for an
+ * <p>The status is 400 for an invalid request; 403 for one that the {@link WebAccessPolicy} refuses; 404 for an
  * unknown path; 405 for an unsupported method, with a list of the supported ones; 409 for a request that conflicts with
  * the member's state; 413 for an oversized command; and 503 if the request cannot be served now or its outcome is
  * unknown. A 503 response has the leader's address on a second line, if it is known.
@@ -21,11 +20,10 @@ final class HttpErrorMapper {
     private HttpErrorMapper() {}
 
     /**
-     * Adds the cross-site request check and the exception handlers. {@code served} describes the supported requests,
+     * Adds the exception handlers. {@code served} describes the supported requests,
      * and is appended to the bodies of 404 and 405 responses.
      */
     static void addTo(RoutesConfig routes, String served) {
-        routes.beforeMatched(HttpErrorMapper::refuseOtherSites);
         routes.exception(RaftException.class, (failure, context) -> refuse(context, failure));
         routes.exception(
                 NotFoundResponse.class,
@@ -46,12 +44,6 @@ final class HttpErrorMapper {
         routes.exception(Exception.class, (failure, context) -> {
             ServerLoggers.WEB.error("{} {} failed", context.method(), context.path(), failure);
             HttpExchangeUtils.plain(context.status(500), "the request failed unexpectedly; see the member's log");
-        });
-    }
-
-    private static void refuseOtherSites(Context context) {
-        OriginGuard.refusal(context.req().getMethod(), context::header).ifPresent(refusal -> {
-            throw new HttpResponseException(403, refusal);
         });
     }
 

@@ -199,7 +199,8 @@ class WebApiTest {
 
     @Test
     void aUrlAboveTheLimitIsRefusedWithoutReadingItAll() throws Exception {
-        String answer = raw("PUT /store/6/" + "x".repeat(WebServer.MAX_HEADER_BYTES) + " HTTP/1.1\r\nHost: x\r\n\r\n");
+        String answer =
+                raw("PUT /store/6/" + "x".repeat(WebServer.MAX_HEADER_BYTES) + " HTTP/1.1\r\nHost: localhost\r\n\r\n");
         assertThat(answer).matches("(?s)HTTP/1.1 4(14|31) .*").doesNotContain("\tat ");
     }
 
@@ -207,11 +208,11 @@ class WebApiTest {
     @ValueSource(
             strings = {
                 "no http at all\r\n\r\n",
-                "GET /store/%zz HTTP/1.1\r\nHost: x\r\n\r\n",
-                "GET /store/1%00 HTTP/1.1\r\nHost: x\r\n\r\n",
-                "GET /../.. HTTP/1.1\r\nHost: x\r\n\r\n",
-                "PUT /store/1/%e HTTP/1.1\r\nHost: x\r\n\r\n",
-                "GET /store/1?consistency=%zz HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n",
+                "GET /store/%zz HTTP/1.1\r\nHost: localhost\r\n\r\n",
+                "GET /store/1%00 HTTP/1.1\r\nHost: localhost\r\n\r\n",
+                "GET /../.. HTTP/1.1\r\nHost: localhost\r\n\r\n",
+                "PUT /store/1/%e HTTP/1.1\r\nHost: localhost\r\n\r\n",
+                "GET /store/1?consistency=%zz HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n",
                 "GET /store/1 HTTP/1.1\r\n\r\n",
                 "\u0000\u0001\u0002\u0003\r\n\r\n"
             })
@@ -230,7 +231,7 @@ class WebApiTest {
             POST /leave?id=3       | query: "?id=3" is not read by POST /leave
             """)
     void misleadingPartsOfAUrlAreRefused(String request, String reason) throws Exception {
-        assertThat(raw(request + " HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n"))
+        assertThat(raw(request + " HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n"))
                 .startsWith("HTTP/1.1 400 ")
                 .endsWith("\r\n\r\n" + reason);
         assertThat(get("/store/14").status()).isEqualTo(404);
@@ -249,17 +250,20 @@ class WebApiTest {
         "PUT /store/1400/v?_=1, ''"
     })
     void harmlessPartsThatNothingReadsAreIgnored(String request, String body) throws Exception {
-        assertThat(raw(request + " HTTP/1.1\r\nHost: x\r\nContent-Length: " + body.length() + "\r\n\r\n" + body))
+        assertThat(raw(request + " HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + body.length() + "\r\n\r\n"
+                        + body))
                 .startsWith("HTTP/1.1 200 ");
     }
 
     @Test
     void aBodyIsRefusedBesideAValueInThePath() throws Exception {
         String complaint = "body: it is not read by PUT /store/{key}/; the value is the end of the path";
-        assertThat(raw("PUT /store/15/ HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\nvalue"))
+        assertThat(raw("PUT /store/15/ HTTP/1.1\r\nHost: localhost\r\nContent-Length: 5\r\n\r\nvalue"))
                 .startsWith("HTTP/1.1 400 ")
                 .endsWith(complaint);
-        assertThat(raw("PUT /store/15/ HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nv\r\n0\r\n\r\n"))
+        assertThat(
+                        raw(
+                                "PUT /store/15/ HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nv\r\n0\r\n\r\n"))
                 .startsWith("HTTP/1.1 400 ")
                 .endsWith(complaint);
         assertThat(get("/store/15").status()).isEqualTo(404);
@@ -276,12 +280,12 @@ class WebApiTest {
 
     @Test
     void aWrongMethodIsToldTheRightOnes() throws Exception {
-        assertThat(raw("PATCH /store/1 HTTP/1.1\r\nHost: x\r\n\r\n"))
+        assertThat(raw("PATCH /store/1 HTTP/1.1\r\nHost: localhost\r\n\r\n"))
                 .startsWith("HTTP/1.1 405 ")
                 .contains(
                         "\r\nAllow: GET, PUT, DELETE, HEAD\r\n",
                         "/store/1 takes GET, PUT, DELETE, HEAD, not PATCH. The requests are PUT");
-        assertThat(raw("GET /leave HTTP/1.1\r\nHost: x\r\n\r\n")).contains("\r\nAllow: POST\r\n");
+        assertThat(raw("GET /leave HTTP/1.1\r\nHost: localhost\r\n\r\n")).contains("\r\nAllow: POST\r\n");
     }
 
     @Test
@@ -558,7 +562,7 @@ class WebApiTest {
                 throw new IllegalArgumentException("log levels: \"" + levels + "\" is none");
             }
         };
-        return new WebApi(address, pending, logLevels, routes);
+        return new WebApi(address, false, pending, logLevels, routes);
     }
 
     private static WebApi withoutMember(HostPort address) throws IOException {
@@ -586,7 +590,7 @@ class WebApiTest {
 
     @Test
     void aBodyIsAValueAsItIs() throws Exception {
-        String head = "PUT /store/16 HTTP/1.1\r\nHost: x\r\nConnection: close\r\n";
+        String head = "PUT /store/16 HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n";
         String value = "a/b?c#d %41+\r\n";
         assertThat(raw(head + "Content-Length: " + value.length() + "\r\n\r\n" + value))
                 .startsWith("HTTP/1.1 200 ");
