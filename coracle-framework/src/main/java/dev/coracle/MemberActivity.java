@@ -38,93 +38,10 @@ public record MemberActivity(
         boolean servesWithoutLeader,
         long automaticRemovals) {
     /** The activity of an idle, ready member, in which all counters are 0. */
-    static final MemberActivity NONE = new MemberActivity(0, 0, 0, 0, 0, 0, Map.of(), 0);
+    static final MemberActivity NONE = new MemberActivity(0, 0, 0, 0, 0, 0, Map.of(), 0, "", Vitals.UNKNOWN, false, 0);
 
     /** Creates an instance with an unmodifiable copy of the map. */
     public MemberActivity {
         failedCommands = Map.copyOf(failedCommands);
-    }
-
-    /** Creates an instance for a member that has removed no other member automatically. */
-    public MemberActivity(
-            long leaderCommit,
-            int pendingProposals,
-            long openRequestBytes,
-            int outstandingWrites,
-            long elections,
-            long leaderChanges,
-            Map<RaftException.Kind, Long> failedCommands,
-            long failedReads,
-            String unreadyReason,
-            Vitals vitals,
-            boolean servesWithoutLeader) {
-        this(
-                leaderCommit,
-                pendingProposals,
-                openRequestBytes,
-                outstandingWrites,
-                elections,
-                leaderChanges,
-                failedCommands,
-                failedReads,
-                unreadyReason,
-                vitals,
-                servesWithoutLeader,
-                0);
-    }
-
-    /**
-     * Creates an instance for a member that serves requests only while it has a leader ({@code servesWithoutLeader} is
-     * false).
-     */
-    public MemberActivity(
-            long leaderCommit,
-            int pendingProposals,
-            long openRequestBytes,
-            int outstandingWrites,
-            long elections,
-            long leaderChanges,
-            Map<RaftException.Kind, Long> failedCommands,
-            long failedReads,
-            String unreadyReason,
-            Vitals vitals) {
-        this(
-                leaderCommit,
-                pendingProposals,
-                openRequestBytes,
-                outstandingWrites,
-                elections,
-                leaderChanges,
-                failedCommands,
-                failedReads,
-                unreadyReason,
-                vitals,
-                false);
-    }
-
-    /**
-     * Creates an instance for a member that is ready to serve requests and reports no health indicators
-     * ({@code vitals}).
-     */
-    public MemberActivity(
-            long leaderCommit,
-            int pendingProposals,
-            long openRequestBytes,
-            int outstandingWrites,
-            long elections,
-            long leaderChanges,
-            Map<RaftException.Kind, Long> failedCommands,
-            long failedReads) {
-        this(
-                leaderCommit,
-                pendingProposals,
-                openRequestBytes,
-                outstandingWrites,
-                elections,
-                leaderChanges,
-                failedCommands,
-                failedReads,
-                "",
-                Vitals.UNKNOWN);
     }
 }

@@ -1,6 +1,5 @@
 package dev.coracle;
 
-import dev.coracle.internal.status.SerializablePlacementDetails;
 import java.util.List;
 
 /**
@@ -71,17 +70,6 @@ public record PlacementStatus(
         moving = List.copyOf(moving);
         planned = List.copyOf(planned);
         obstacles = List.copyOf(obstacles);
-    }
-
-    /** Creates a status with empty {@link PlacementDetails}. */
-    public PlacementStatus(
-            boolean paused,
-            List<Host> hosts,
-            List<Group> groups,
-            List<Move> moving,
-            List<Move> planned,
-            List<String> obstacles) {
-        this(paused, hosts, groups, moving, planned, obstacles, SerializablePlacementDetails.NONE);
     }
 
     /**

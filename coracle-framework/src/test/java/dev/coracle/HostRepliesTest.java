@@ -28,14 +28,11 @@ class HostRepliesTest {
             "01000000010000005800000000000000020000000400000000000000000500000003632f3100000001740000000573746f72"
                     + "6501000000000000004d00000001000000000000000200000000000000010000000000000002000000000000000900";
     private static final String STATUS =
-            "00000000000000020000000100000000000000020100000003683a3100000001000000500000000161000000017400000000"
+            "00000000000000020000000100000000000000020100000003683a3100000001000000960000000161000000017400000000"
                     + "0000004d02000000000000000300000000000000040000000000000006000000000000000500000002000000000000000200"
-                    + "00000000000003ffffffff0000000178";
-    private static final String STATUS_WITH_WARNINGS = STATUS.replaceFirst("00000050", "00000086")
-            + "0000000100000001770000000175000000010000000000000002000000010000000000000003"
-            + "00000000000000060000000000000007";
-    private static final String STATUS_WITH_TIMERS =
-            STATUS_WITH_WARNINGS.replaceFirst("00000086", "00000096") + "00".repeat(16);
+                    + "00000000000003ffffffff0000000178"
+                    + "0000000100000001770000000175000000010000000000000002000000010000000000000003"
+                    + "00000000000000060000000000000007" + "0000000000000008" + "0000000000000009";
 
     private static final String RELAYED = "02000000010000000301";
 
@@ -61,18 +58,6 @@ class HostRepliesTest {
 
     @Test
     void aStatus() throws MalformedException {
-        HostStatus status = new HostStatus(
-                2,
-                List.of(Member.voter(2, "h:1")),
-                List.of(new GroupStatus(
-                        "a", "t", 77, GroupStatus.State.STOPPED, 3, 4, 6, 5, List.of(2L, 3L), -1, Optional.of("x"))));
-        assertThat(HostStatusRpc.decode(HEX.parseHex(STATUS + "00000000ff")).status())
-                .isEqualTo(status);
-    }
-
-    /** What is new stands behind each group, where older clients do not read. */
-    @Test
-    void aStatusWithWarnings() throws MalformedException {
         GroupStatus group = new GroupStatus(
                 "a",
                 "t",
@@ -86,15 +71,16 @@ class HostRepliesTest {
                 -1,
                 Optional.of("x"),
                 List.of("w"),
-                "u");
+                "u",
+                8,
+                9);
         HostStatusRpc.Content content = new HostStatusRpc.Content(
                 2,
                 List.of(Member.voter(2, "h:1")),
                 List.of(new ReplicaReport(group, List.of(2L), List.of(3L), 6, 7)),
                 List.of());
-        assertThat(HEX.formatHex(HostStatusRpc.encode(content))).isEqualTo(STATUS_WITH_TIMERS + "00000000");
-        assertThat(HostStatusRpc.decode(HEX.parseHex(STATUS_WITH_WARNINGS + "00000000ff")))
-                .isEqualTo(content);
+        assertThat(HEX.formatHex(HostStatusRpc.encode(content))).isEqualTo(STATUS + "00000000");
+        assertThat(HostStatusRpc.decode(HEX.parseHex(STATUS + "00000000ff"))).isEqualTo(content);
     }
 
     @Test
@@ -112,11 +98,8 @@ class HostRepliesTest {
     void damagedBytesGiveAValueOrARefusal() {
         mutate(REQUEST, bytes -> GroupLocations.readRequest(new ByteReader(bytes)));
         mutate(LOCATIONS, GroupLocations::decode);
-        mutate(STATUS, HostStatusRpc::decode);
-        mutate(STATUS_WITH_WARNINGS, HostStatusRpc::decode);
-        mutate(
-                STATUS_WITH_WARNINGS + "00000001" + "0000000167" + "00000003" + "000000010000000000000002",
-                HostStatusRpc::decode);
+        mutate(STATUS + "00000000", HostStatusRpc::decode);
+        mutate(STATUS + "00000001" + "0000000167" + "00000003" + "000000010000000000000002", HostStatusRpc::decode);
     }
 
     private static void mutate(String sound, RpcClientUtils.Decoder<?> decoder) {

@@ -194,7 +194,9 @@ final class MergedGroupStatus {
                         .filter(replica -> !replica.status.unreadyReason().isEmpty() && replica.status.leader() != 0)
                         .map(replica -> replica.says(replica.status.unreadyReason()))
                         .findFirst()
-                        .orElse(""));
+                        .orElse(""),
+                0,
+                0);
     }
 
     /**

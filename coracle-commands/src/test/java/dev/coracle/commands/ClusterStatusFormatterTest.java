@@ -55,6 +55,7 @@ class ClusterStatusFormatterTest {
                 Heap.UNKNOWN,
                 0,
                 List.of(usage),
-                new GroupCounts(2, 2, 0, 0, 0, 0));
+                new GroupCounts(2, 2, 0, 0, 0, 0),
+                List.of());
     }
 }

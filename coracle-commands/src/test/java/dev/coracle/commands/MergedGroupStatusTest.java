@@ -20,7 +20,21 @@ class MergedGroupStatusTest {
 
     private void reports(int host, long leader, Long... voters) {
         GroupStatus group = new GroupStatus(
-                "carts", "sum", 77, GroupStatus.State.RUNNING, leader, 5, 9, 9, List.of(voters), -1, Optional.empty());
+                "carts",
+                "sum",
+                77,
+                GroupStatus.State.RUNNING,
+                leader,
+                5,
+                9,
+                9,
+                List.of(voters),
+                -1,
+                Optional.empty(),
+                List.of(),
+                "",
+                0,
+                0);
         survey.add(HOSTS.get(host - 1), new HostStatus(host, HOSTS, List.of(group)));
     }
 
@@ -77,7 +91,9 @@ class MergedGroupStatusTest {
                     host.id() == 1 ? 1 : -1,
                     Optional.empty(),
                     warnings,
-                    "");
+                    "",
+                    0,
+                    0);
             survey.add(host, new HostStatus(host.id(), HOSTS, List.of(group)));
         }
         assertThat(survey.problems()).contains("groups that one more failure would stop: 1");

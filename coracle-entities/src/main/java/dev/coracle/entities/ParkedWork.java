@@ -46,34 +46,6 @@ public record ParkedWork(
      */
     public static final Instant WHEN_RESUMED = Instant.parse("9999-12-31T23:59:59Z");
 
-    /** Creates a {@code ParkedWork} with an empty {@link #taskType}. */
-    public ParkedWork(
-            String id,
-            String key,
-            Kind kind,
-            String source,
-            String command,
-            String reason,
-            int attempts,
-            int endedLeaders,
-            Instant since,
-            Instant nextAttempt,
-            long waiting) {
-        this(
-                id,
-                key,
-                kind,
-                source,
-                command,
-                reason,
-                attempts,
-                endedLeaders,
-                since,
-                nextAttempt,
-                waiting,
-                Optional.empty());
-    }
-
     /**
      * Tells whether the failed or paused command belongs to a timer, belongs to a message, or is a compensating
      * command.

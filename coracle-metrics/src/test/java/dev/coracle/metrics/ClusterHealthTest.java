@@ -2,6 +2,8 @@ package dev.coracle.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.GroupCounts;
+import dev.coracle.Heap;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.SnapshotTransfer;
@@ -169,6 +171,12 @@ class ClusterHealthTest {
                 vitals,
                 0,
                 0,
-                transfers);
+                transfers,
+                0,
+                Heap.UNKNOWN,
+                0,
+                List.of(),
+                GroupCounts.UNKNOWN,
+                List.of());
     }
 }

@@ -92,7 +92,9 @@ class HostClusterHealthTest {
                         -1,
                         Optional.empty(),
                         own == 'h' ? List.of("its state machine hangs: entry 5") : List.of(),
-                        own == 'u' ? "it is behind" : ""));
+                        own == 'u' ? "it is behind" : "",
+                        0,
+                        0));
             }
         });
         return new HostStatus(host, List.of(), groups);

@@ -42,45 +42,4 @@ public record NodeStatus(
     public NodeStatus {
         warnings = List.copyOf(warnings);
     }
-
-    /** Creates the status of a node that is ready and has no warnings. */
-    public NodeStatus(
-            Status raft,
-            long firstIndex,
-            long lastIndex,
-            SnapshotMetadata snapshot,
-            boolean snapshotting,
-            long openRequestBytes,
-            int outstandingWrites,
-            long syncs,
-            long leaderCommit,
-            int pendingProposals) {
-        this(
-                raft,
-                firstIndex,
-                lastIndex,
-                snapshot,
-                snapshotting,
-                openRequestBytes,
-                outstandingWrites,
-                syncs,
-                leaderCommit,
-                pendingProposals,
-                "",
-                List.of(),
-                Vitals.UNKNOWN);
-    }
-
-    /** Creates the status of a ready node without warnings. {@code leaderCommit} and {@code pendingProposals} are 0. */
-    public NodeStatus(
-            Status raft,
-            long firstIndex,
-            long lastIndex,
-            SnapshotMetadata snapshot,
-            boolean snapshotting,
-            long openRequestBytes,
-            int outstandingWrites,
-            long syncs) {
-        this(raft, firstIndex, lastIndex, snapshot, snapshotting, openRequestBytes, outstandingWrites, syncs, 0, 0);
-    }
 }

@@ -53,32 +53,4 @@ public record SeedReport(
                     startedFrom + other.startedFrom);
         }
     }
-
-    /** Creates the report of a run without checkpoints. */
-    public SeedReport(
-            long seed,
-            long trace,
-            Duration time,
-            long events,
-            int elections,
-            Map<Fault, Integer> faults,
-            int operations,
-            int done,
-            long applied,
-            long restored,
-            long framesLost) {
-        this(
-                seed,
-                trace,
-                time,
-                events,
-                elections,
-                faults,
-                operations,
-                done,
-                applied,
-                restored,
-                framesLost,
-                Checkpoints.NONE);
-    }
 }

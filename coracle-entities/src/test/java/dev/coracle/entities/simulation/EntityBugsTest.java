@@ -117,7 +117,7 @@ public class EntityBugsTest {
                     Promise.DELETIONS,
                     "shard/ShardStateMachine",
                     "state().head().storedWork()",
-                    "new DecidingStateMachine.StoredWork(0, Long.MAX_VALUE, 0, state().head().storedWork().parked(), 0)"),
+                    "new DecidingStateMachine.StoredWork(0, Long.MAX_VALUE, 0, state().head().storedWork().parked(), 0, 0, 0)"),
             bug(
                     "a replica keeps its rows on the heap too",
                     Promise.BOUNDED_HEAP,

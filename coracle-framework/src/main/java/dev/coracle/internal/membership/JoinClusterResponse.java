@@ -1,6 +1,5 @@
 package dev.coracle.internal.membership;
 
-import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -14,7 +13,7 @@ import java.util.SortedMap;
  * @param id the member ID reserved for the node
  * @param leader the ID of the leader that issued the ticket
  * @param peers the members' addresses, by ID
- * @param kind the kind of application that the leader runs; older versions neither send nor read it
+ * @param kind the kind of application that the leader runs
  */
 public record JoinClusterResponse(long clusterId, long id, long leader, SortedMap<Long, String> peers, String kind) {
     public void write(ByteWriter out) {
@@ -31,7 +30,6 @@ public record JoinClusterResponse(long clusterId, long id, long leader, SortedMa
         for (int i = in.count("peers", 12); i > 0; i--) {
             peers.put(in.int64("peer"), in.text("address"));
         }
-        return new JoinClusterResponse(
-                clusterId, id, leader, peers, in.hasMore() ? in.text("kind") : ApplicationKindCompatibility.NONE);
+        return new JoinClusterResponse(clusterId, id, leader, peers, in.text("kind"));
     }
 }

@@ -10,8 +10,7 @@ import dev.coracle.raft.EntryId;
 import java.util.Optional;
 
 /**
- * The response to a {@link CallKind#RECOVER_GROUP} request, which recovers a group from one surviving replica. Older
- * hosts (built from commit 4d560711) send only {@code plan}.
+ * The response to a {@link CallKind#RECOVER_GROUP} request, which recovers a group from one surviving replica.
  *
  * @param lastTerm the term of the surviving replica's last entry
  * @param source the ID that the group's events carry to identify their origin, or 0 if the group has none
@@ -43,8 +42,6 @@ public record RecoverGroupResponse(GroupRecovery plan, long lastTerm, long sourc
         ByteReader in = new ByteReader(bytes);
         GroupRecovery plan = new GroupRecovery(
                 in.text("group"), in.int64("survivor"), in.int64("lastIndex"), in.ids("lost"), in.ids("silent"));
-        return in.hasMore()
-                ? new RecoverGroupResponse(plan, in.int64("lastTerm"), in.int64("source"), in.int64("commit"))
-                : new RecoverGroupResponse(plan, 0, 0, 0);
+        return new RecoverGroupResponse(plan, in.int64("lastTerm"), in.int64("source"), in.int64("commit"));
     }
 }

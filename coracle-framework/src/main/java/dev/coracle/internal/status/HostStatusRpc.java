@@ -25,8 +25,7 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Sends the {@code CallKind.HOST_STATUS} RPC, and encodes and decodes its response.
  *
- * <p>The response ends with a list of the groups that run on a subset of the hosts. Older versions omit this list if it
- * is empty. Later versions may add fields after the list, and at the end of each group's status.
+ * <p>Later versions may add fields at the end of the response, and at the end of each group's status.
  */
 public final class HostStatusRpc {
     /** The states, indexed by their numbers on the wire. Only append to this list. */
@@ -122,15 +121,10 @@ public final class HostStatusRpc {
         ByteReader in = new ByteReader(bytes);
         long id = in.int64("id");
         List<Member> hosts = MemberList.readMembers(in);
-        List<ReplicaReport> replicas = new ArrayList<>();
-        for (int i = in.count("groups", Integer.BYTES); i > 0; i--) {
-            replicas.add(readReplica(new ByteReader(in.bytes("group"))));
-        }
-        List<Assigned> assigned = new ArrayList<>();
-        for (int i = in.hasMore() ? in.count("assigned", Integer.BYTES) : 0; i > 0; i--) {
-            assigned.add(new Assigned(in.text("name"), in.int32("replicas"), in.ids("hosts")));
-        }
-        return new Content(id, hosts, List.copyOf(replicas), List.copyOf(assigned));
+        List<ReplicaReport> replicas = in.list("groups", each -> readReplica(new ByteReader(each.bytes("group"))));
+        List<Assigned> assigned =
+                in.list("assigned", each -> new Assigned(each.text("name"), each.int32("replicas"), each.ids("hosts")));
+        return new Content(id, hosts, replicas, assigned);
     }
 
     private static ReplicaReport readReplica(ByteReader in) throws MalformedException {
@@ -145,19 +139,14 @@ public final class HostStatusRpc {
         List<Long> voters = in.ids("voters");
         int tolerated = in.int32("toleratedFailures");
         Optional<String> problem = Optional.of(in.text("problem")).filter(text -> !text.isEmpty());
-        // Older versions do not send the remaining fields.
-        boolean newer = in.hasMore();
-        List<String> warnings = new ArrayList<>();
-        for (int i = newer ? in.count("warnings", Integer.BYTES) : 0; i > 0; i--) {
-            warnings.add(in.text("warning"));
-        }
-        String unreadyReason = newer ? in.text("unreadyReason") : "";
-        List<Long> lastVoters = newer ? in.ids("lastVoters") : List.of();
-        List<Long> silentHosts = newer ? in.ids("silentHosts") : List.of();
-        long storedCommit = newer ? in.int64("storedCommit") : 0;
-        long lastIndex = newer ? in.int64("lastIndex") : 0;
-        long timers = in.hasMore() ? in.int64("timers") : 0;
-        long keys = in.hasMore() ? in.int64("keys") : 0;
+        List<String> warnings = in.list("warnings", each -> each.text("warning"));
+        String unreadyReason = in.text("unreadyReason");
+        List<Long> lastVoters = in.ids("lastVoters");
+        List<Long> silentHosts = in.ids("silentHosts");
+        long storedCommit = in.int64("storedCommit");
+        long lastIndex = in.int64("lastIndex");
+        long timers = in.int64("timers");
+        long keys = in.int64("keys");
         GroupStatus status = new GroupStatus(
                 name,
                 type,
@@ -174,9 +163,7 @@ public final class HostStatusRpc {
                 unreadyReason,
                 timers,
                 keys);
-        return newer
-                ? new ReplicaReport(status, lastVoters, silentHosts, storedCommit, lastIndex)
-                : ReplicaReport.of(status);
+        return new ReplicaReport(status, lastVoters, silentHosts, storedCommit, lastIndex);
     }
 
     private static GroupStatus.State readState(ByteReader in) throws MalformedException {

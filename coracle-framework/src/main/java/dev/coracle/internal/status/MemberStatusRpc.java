@@ -18,7 +18,6 @@ import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.node.Vitals;
 import dev.coracle.transport.grpc.CallException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -55,7 +54,10 @@ public final class MemberStatusRpc {
             try {
                 return error == null ? decode(member, bytes) : silent(member, RpcClientUtils.text(error));
             } catch (MalformedException e) {
-                return silent(member, "the reply cannot be decoded: " + e.getMessage());
+                return silent(
+                        member,
+                        "the reply cannot be decoded (" + e.getMessage()
+                                + "); if the member runs a Coracle below level 10, upgrade it");
             }
         });
     }
@@ -79,7 +81,14 @@ public final class MemberStatusRpc {
                 "",
                 Vitals.UNKNOWN,
                 old ? CompatibilityVersion.FIRST_LEVEL : 0,
-                0);
+                0,
+                List.of(),
+                old ? CompatibilityVersion.FIRST_LEVEL : 0,
+                Heap.UNKNOWN,
+                0,
+                List.of(),
+                GroupCounts.UNKNOWN,
+                List.of());
     }
 
     static MemberReport of(
@@ -185,53 +194,34 @@ public final class MemberStatusRpc {
         long lastIndex = in.int64("lastIndex");
         long snapshotIndex = in.int64("snapshotIndex");
         long usableBytes = in.int64("usableBytes");
-        List<String> warnings = new ArrayList<>();
-        for (int i = in.count("warnings", Integer.BYTES); i > 0; i--) {
-            warnings.add(in.text("warning"));
-        }
-        // Older versions send none of the following fields, so each has a default.
-        String unreadyReason = "";
-        Vitals vitals = Vitals.UNKNOWN;
-        if (in.hasMore()) {
-            unreadyReason = in.text("unreadyReason");
-            vitals = new Vitals(
-                    in.ids("silentPeers"),
-                    in.int32("toleratedFailures"),
-                    Duration.ofMillis(in.int64("unappliedAge")),
-                    in.int64("usableBytes"));
-        }
-        CompatibilityVersion stated = in.hasMore()
-                ? CompatibilityVersion.read(in)
-                : new CompatibilityVersion(CompatibilityVersion.SECOND_LEVEL, 0);
-        List<SnapshotTransfer> transfers = new ArrayList<>();
-        for (int i = in.hasMore() ? in.count("transfers", 4 * Long.BYTES) : 0; i > 0; i--) {
-            transfers.add(new SnapshotTransfer(
-                    in.int64("receiver"), in.int64("index"), in.int64("sentBytes"), in.int64("totalBytes")));
-        }
+        List<String> warnings = in.list("warnings", each -> each.text("warning"));
+        String unreadyReason = in.text("unreadyReason");
+        Vitals vitals = new Vitals(
+                in.ids("silentPeers"),
+                in.int32("toleratedFailures"),
+                Duration.ofMillis(in.int64("unappliedAge")),
+                in.int64("usableBytes"));
+        CompatibilityVersion stated = CompatibilityVersion.read(in);
+        List<SnapshotTransfer> transfers = in.list(
+                "transfers",
+                each -> new SnapshotTransfer(
+                        each.int64("receiver"),
+                        each.int64("index"),
+                        each.int64("sentBytes"),
+                        each.int64("totalBytes")));
         stated = stated.readLevel(in);
-        Heap heap = Heap.UNKNOWN;
-        long sessionBytes = 0;
-        if (in.hasMore()) {
-            heap = new Heap(in.int64("heapBytes"), in.bool("compressedReferences"), in.int64("regionBytes"));
-            sessionBytes = in.int64("sessionBytes");
-        }
-        List<Usage> usage = new ArrayList<>();
-        for (int i = in.hasMore() ? in.count("usage", 2 * Long.BYTES) : 0; i > 0; i--) {
-            usage.add(new Usage(in.text("name"), in.int64("usedBytes"), in.int64("limitBytes")));
-        }
-        GroupCounts groups = in.hasMore()
-                ? new GroupCounts(
-                        in.int32("groups"),
-                        in.int32("leading"),
-                        in.int32("stalled"),
-                        in.int32("leaderless"),
-                        in.int32("stopped"),
-                        in.int32("behind"))
-                : GroupCounts.UNKNOWN;
-        List<String> advice = new ArrayList<>();
-        for (int i = in.hasMore() ? in.count("advice", Integer.BYTES) : 0; i > 0; i--) {
-            advice.add(in.text("advice"));
-        }
+        Heap heap = new Heap(in.int64("heapBytes"), in.bool("compressedReferences"), in.int64("regionBytes"));
+        long sessionBytes = in.int64("sessionBytes");
+        List<Usage> usage = in.list(
+                "usage", each -> new Usage(each.text("name"), each.int64("usedBytes"), each.int64("limitBytes")));
+        GroupCounts groups = new GroupCounts(
+                in.int32("groups"),
+                in.int32("leading"),
+                in.int32("stalled"),
+                in.int32("leaderless"),
+                in.int32("stopped"),
+                in.int32("behind"));
+        List<String> advice = in.list("advice", each -> each.text("advice"));
         return new MemberReport(
                 member,
                 "",

@@ -66,7 +66,7 @@ public final class PlacementStatusCodec {
                 readList(all, "moving", PlacementStatusCodec::readMove),
                 readList(all, "planned", PlacementStatusCodec::readMove),
                 readList(all, "obstacles", in -> in.text("obstacle")),
-                all.hasMore() ? SerializablePlacementDetails.read(all) : SerializablePlacementDetails.NONE);
+                SerializablePlacementDetails.read(all));
     }
 
     private static ByteWriter writeMove(Move move, ByteWriter out) {

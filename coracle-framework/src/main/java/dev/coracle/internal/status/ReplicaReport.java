@@ -12,18 +12,12 @@ import java.util.Optional;
  *     not run in this process
  * @param silentHosts if the replica is the leader, the hosts whose replicas do not respond to it
  * @param commit the commit index of the replica's log, even if the replica is not running. It is 0 if the log contains
- *     nothing but the entries that add the initial members, and {@link #UNKNOWN} if the host is too old to report it
+ *     nothing but the entries that add the initial members
  * @param lastIndex the last index of the replica's log, or {@link #UNKNOWN} if its files may be damaged
  */
 public record ReplicaReport(
         GroupStatus status, List<Long> lastVoters, List<Long> silentHosts, long commit, long lastIndex) {
     public static final long UNKNOWN = -1;
-
-    /** Creates a report from a {@code GroupStatus}. Used for older hosts, which send nothing else. */
-    static ReplicaReport of(GroupStatus status) {
-        long commit = status.state() == GroupStatus.State.RUNNING ? status.commit() : UNKNOWN;
-        return new ReplicaReport(status, status.voters(), List.of(), commit, commit);
-    }
 
     /** Converts a member's report to a replica report, treating the whole cluster as one group. */
     static ReplicaReport of(MemberReport member, List<Long> voters) {
@@ -42,7 +36,9 @@ public record ReplicaReport(
                 member.warnings(),
                 // A host reports itself as not ready while any of its replicas is not ready. Leave that case out of
                 // this report, because the replica's own report already shows it.
-                WarningClassifier.waitsForReplica(member.unreadyReason()) ? "" : member.unreadyReason());
+                WarningClassifier.waitsForReplica(member.unreadyReason()) ? "" : member.unreadyReason(),
+                0,
+                0);
         return new ReplicaReport(status, voters, member.vitals().silentPeers(), member.commit(), member.lastIndex());
     }
 }

@@ -18,10 +18,6 @@ public record SerializablePlacementDetails(
         Map<String, List<String>> zonesAtRisk,
         List<String> warnings)
         implements PlacementDetails {
-    /** The empty placement details, which are used for an older host that does not report any. */
-    public static final SerializablePlacementDetails NONE =
-            new SerializablePlacementDetails(Map.of(), Map.of(), Map.of(), Map.of(), List.of());
-
     /** A host's heap and disk capacity. Implements {@link Room}. */
     public record HostRoom(long heapBytes, long usedHeapBytes, long freeDiskBytes) implements Room {
         public static void write(Room room, ByteWriter out) {

@@ -147,7 +147,7 @@ class DuplicateClusterDetectorTest {
                 stopped::complete);
 
         Engines.worker(raft).execute(() -> {
-            check.calledBy(new Handshake(Handshake.VERSION, 7, 0, 2, 1, raft.id(), "127.0.0.1:1"));
+            check.calledBy(new Handshake(Handshake.VERSION, 7, 0, 2, 1, raft.id(), "127.0.0.1:1", List.of(), "", ""));
             replayed.set(true);
         });
 

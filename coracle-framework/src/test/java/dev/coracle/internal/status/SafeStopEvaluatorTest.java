@@ -2,10 +2,13 @@ package dev.coracle.internal.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.GroupCounts;
 import dev.coracle.GroupStatus;
+import dev.coracle.Heap;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.StopCheck;
+import dev.coracle.node.Vitals;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -25,7 +28,29 @@ class SafeStopEvaluatorTest {
 
     private static MemberReport member(long id, Member.Role role, String... warnings) {
         return new MemberReport(
-                new Member(id, "h:" + id, role), "", "", 5, 1, Duration.ZERO, 9, 9, 9, 0, -1, List.of(warnings));
+                new Member(id, "h:" + id, role),
+                "",
+                "",
+                5,
+                1,
+                Duration.ZERO,
+                9,
+                9,
+                9,
+                0,
+                -1,
+                List.of(warnings),
+                "",
+                Vitals.UNKNOWN,
+                0,
+                0,
+                List.of(),
+                0,
+                Heap.UNKNOWN,
+                0,
+                List.of(),
+                GroupCounts.UNKNOWN,
+                List.of());
     }
 
     private void runs(long host, long leader, List<Long> voters, String unreadyReason, String... warnings) {
@@ -42,14 +67,30 @@ class SafeStopEvaluatorTest {
                 -1,
                 Optional.empty(),
                 List.of(warnings),
-                unreadyReason);
+                unreadyReason,
+                0,
+                0);
         replicas.put(
                 host, new ReplicaReport(status, voters, List.of(), voters.isEmpty() ? 0 : 9, voters.isEmpty() ? 0 : 9));
     }
 
     private void stopped(long host, long commit) {
         GroupStatus status = new GroupStatus(
-                "carts", "sum", 77, GroupStatus.State.STOPPED, 0, 0, 0, 0, List.of(), -1, Optional.of("a bug"));
+                "carts",
+                "sum",
+                77,
+                GroupStatus.State.STOPPED,
+                0,
+                0,
+                0,
+                0,
+                List.of(),
+                -1,
+                Optional.of("a bug"),
+                List.of(),
+                "",
+                0,
+                0);
         replicas.put(host, new ReplicaReport(status, List.of(), List.of(), commit, commit));
     }
 

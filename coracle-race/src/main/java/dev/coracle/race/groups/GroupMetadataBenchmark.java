@@ -8,6 +8,7 @@ import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.GroupMetadataMap;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.hosts.planner.HostPlacementInfo;
+import dev.coracle.internal.hosts.planner.HostResourceReport;
 import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import dev.coracle.internal.hosts.planner.PlacementPlanner;
 import dev.coracle.raft.ConfState;
@@ -40,7 +41,18 @@ final class GroupMetadataBenchmark {
                     .collect(Collectors.toMap(
                             id -> id,
                             id -> new HostPlacementInfo(
-                                    id, "", "", Map.of(TRAITS.type(), 3), "", Set.of(), Set.of(), List.of()))),
+                                    id,
+                                    "",
+                                    "",
+                                    Map.of(TRAITS.type(), 3),
+                                    "",
+                                    Set.of(),
+                                    Set.of(),
+                                    List.of(),
+                                    HostResourceReport.UNKNOWN,
+                                    Map.of(),
+                                    List.of(),
+                                    Set.of()))),
             Map.of(),
             Set.of());
 

@@ -29,39 +29,6 @@ public record Handshake(
         List<Long> starts,
         String clusterName,
         String clusterKind) {
-    /** Creates a handshake without a cluster kind. */
-    public Handshake(
-            int version,
-            long clusterId,
-            long group,
-            long node,
-            long incarnation,
-            long receiver,
-            String address,
-            List<Long> starts,
-            String clusterName) {
-        this(version, clusterId, group, node, incarnation, receiver, address, starts, clusterName, "");
-    }
-
-    /** Creates a handshake without a cluster name or kind. */
-    public Handshake(
-            int version,
-            long clusterId,
-            long group,
-            long node,
-            long incarnation,
-            long receiver,
-            String address,
-            List<Long> starts) {
-        this(version, clusterId, group, node, incarnation, receiver, address, starts, "");
-    }
-
-    /** Creates a handshake without the IDs of recent process starts, a cluster name or a cluster kind. */
-    public Handshake(
-            int version, long clusterId, long group, long node, long incarnation, long receiver, String address) {
-        this(version, clusterId, group, node, incarnation, receiver, address, List.of());
-    }
-
     /** The version of the native transport protocol that this release uses. */
     public static final int VERSION = 1;
 }

@@ -89,7 +89,7 @@ class GrpcPeerTest {
     }
 
     private static Handshake handshake() {
-        return new Handshake(Handshake.VERSION, CLUSTER, 0, 2, 1002, 1, "");
+        return new Handshake(Handshake.VERSION, CLUSTER, 0, 2, 1002, 1, "", List.of(), "", "");
     }
 
     private static LazilySerializedPayload hello(Handshake handshake) {
@@ -140,7 +140,7 @@ class GrpcPeerTest {
                 }),
                 inbound);
         transport.removePeer(6);
-        Handshake handshake = new Handshake(version, cluster, group, node, 4711, receiver, "");
+        Handshake handshake = new Handshake(version, cluster, group, node, 4711, receiver, "", List.of(), "", "");
         RawPeer messages = peer(transport, GrpcMethods.MESSAGES).send(hello(handshake));
         assertThat(messages.answer().verdict()).isEqualTo(Verdict.refused(code, text));
         assertThat(messages.end().isOk()).isTrue();
@@ -522,7 +522,7 @@ class GrpcPeerTest {
     void onlySoManySnapshotsArriveAtOnce() throws Exception {
         GrpcTransport transport = open(config(1).maxIncomingSnapshots(1), inbound);
         RawPeer first = snapshot(transport, 2);
-        Handshake other = new Handshake(Handshake.VERSION, CLUSTER, 0, 3, 1003, 1, "");
+        Handshake other = new Handshake(Handshake.VERSION, CLUSTER, 0, 3, 1003, 1, "", List.of(), "", "");
         RawPeer second = peer(transport, GrpcMethods.SNAPSHOT)
                 .send(LazilySerializedPayload.of(HEADS, new SnapshotHead(other, install(3, 1), 2)));
         assertThat(second.end().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
@@ -655,7 +655,7 @@ class GrpcPeerTest {
                     }
                 }),
                 inbound);
-        Handshake unlucky = new Handshake(Handshake.VERSION, CLUSTER, 0, 8, 1008, 1, "");
+        Handshake unlucky = new Handshake(Handshake.VERSION, CLUSTER, 0, 8, 1008, 1, "", List.of(), "", "");
         assertThat(peer(transport, GrpcMethods.MESSAGES)
                         .send(hello(unlucky))
                         .end()

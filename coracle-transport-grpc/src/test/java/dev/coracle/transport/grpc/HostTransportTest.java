@@ -145,7 +145,7 @@ class HostTransportTest {
         Replica replica = a.attach(7);
         try (RawPeer peer = new RawPeer(a.transport.boundAddress(), GrpcMethods.MESSAGES)) {
             peer.send(LazilySerializedPayload.of(
-                            HandshakeCodec.INSTANCE, new Handshake(1, CLUSTER, -1, 2, 1002, 1, "")))
+                            HandshakeCodec.INSTANCE, new Handshake(1, CLUSTER, -1, 2, 1002, 1, "", List.of(), "", "")))
                     .send(LazilySerializedPayload.of(
                             FRAMES,
                             List.of(new Batch(7, List.of(heartbeat(member(7, 3), member(7, 1), 1)), List.of()))));
@@ -172,10 +172,10 @@ class HostTransportTest {
         Host single = new Host(2, config(2).host(false));
         try (RawPeer toHost = new RawPeer(host.transport.boundAddress(), GrpcMethods.MESSAGES);
                 RawPeer toSingle = new RawPeer(single.transport.boundAddress(), GrpcMethods.MESSAGES)) {
-            toHost.send(
-                    LazilySerializedPayload.of(HandshakeCodec.INSTANCE, new Handshake(1, CLUSTER, 0, 2, 1002, 1, "")));
+            toHost.send(LazilySerializedPayload.of(
+                    HandshakeCodec.INSTANCE, new Handshake(1, CLUSTER, 0, 2, 1002, 1, "", List.of(), "", "")));
             toSingle.send(LazilySerializedPayload.of(
-                    HandshakeCodec.INSTANCE, new Handshake(1, CLUSTER + 1, -1, 1, 1001, 2, "")));
+                    HandshakeCodec.INSTANCE, new Handshake(1, CLUSTER + 1, -1, 1, 1001, 2, "", List.of(), "", "")));
             assertThat(toHost.answer().verdict().text()).contains("the caller is a single member");
             assertThat(toSingle.answer().verdict().text()).contains("the caller is a host");
         }
@@ -273,7 +273,8 @@ class HostTransportTest {
                 new Batch(0, List.of(heartbeat(1, 2, 9)), List.of()),
                 new Batch(7, List.of(), List.of(NOTE), member(1, 1), member(1, 2)));
         String frameHex = "0a16121408081002180120032800300040095000580068000a1108071a016e208180808010288280808010";
-        SnapshotHead head = new SnapshotHead(new Handshake(1, CLUSTER, -1, 1, 1001, 2, ""), install(1, 2), 5, 7);
+        SnapshotHead head =
+                new SnapshotHead(new Handshake(1, CLUSTER, -1, 1, 1001, 2, "", List.of(), "", ""), install(1, 2), 5, 7);
         String headHex = "0a200880cab19b96ccdcb7431001184d20ffffffffffffffffff01280130e9073802122608071002"
                 + "180120032800300040004a10120e0a0808010802080328001028180350005800680018052007";
         SnapshotHead.Format heads = new SnapshotHead.Format(EtcdCodec.INSTANCE.messages());

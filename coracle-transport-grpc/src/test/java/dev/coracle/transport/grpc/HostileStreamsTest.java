@@ -55,7 +55,7 @@ class HostileStreamsTest {
     private static final byte[] DATA = {1, 2, 3, 4, 5, 6, 7, 8};
 
     private static Handshake handshake(long node) {
-        return new Handshake(Handshake.VERSION, CLUSTER, 0, node, 1000 + node, 1, "127.0.0.1:1");
+        return new Handshake(Handshake.VERSION, CLUSTER, 0, node, 1000 + node, 1, "127.0.0.1:1", List.of(), "", "");
     }
 
     private static Batch batch() {

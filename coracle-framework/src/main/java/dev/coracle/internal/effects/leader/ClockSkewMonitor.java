@@ -195,8 +195,7 @@ public final class ClockSkewMonitor {
             throws MalformedException {
         ByteReader in = new ByteReader(reply);
         long theirs = in.int64("time");
-        // Older members send only the time, without the "confirmed" flag.
-        boolean confirmedThere = reply.length > Long.BYTES && in.bool("confirmed");
+        boolean confirmedThere = in.bool("confirmed");
         // The other member read its clock at an unknown time between the request and the response. Count only the
         // amount by which its reading lies outside that interval.
         long aheadMillis = Math.min(0, theirs - sentMillis) + Math.max(0, theirs - clock.calendarMillisBy(round.basis));

@@ -122,15 +122,11 @@ public final class EffectReportCodec {
         return writeProblems(report.problems(), out).toByteArray();
     }
 
-    /** Decodes the response to the deletion of the group or set of shards with the given name. */
-    public static DeletionReport decodeDeletion(String name, byte[] bytes) throws MalformedException {
+    /** Decodes the response to the deletion of a group or a set of shards. */
+    public static DeletionReport decodeDeletion(byte[] bytes) throws MalformedException {
         ByteReader in = new ByteReader(bytes);
         boolean existed = in.bool("found");
         Map<String, EffectsStatus> dropped = new TreeMap<>();
-        if (!in.hasMore()) {
-            return new DeletionReport(
-                    existed, dropped, existed ? Map.of(name, "a host of level 7 has deleted it") : Map.of());
-        }
         for (int left = in.count("dropped", 1); left > 0; left--) {
             dropped.put(in.text("group"), readStatus(new ByteReader(in.bytes("status"))));
         }

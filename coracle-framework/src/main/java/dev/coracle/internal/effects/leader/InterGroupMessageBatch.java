@@ -19,8 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param fill the fraction of the sender's memory limit that is in use. A recipient whose memory is full accepts
  *     messages only if the sender's memory is at least as full
  * @param messages at least one message; only the IDs and payloads are transmitted
- * @param senderCluster the sender's cluster ID, which changes with a restore or a recovery; 0 if the sending host uses
- *     the older level 7
+ * @param senderCluster the sender's cluster ID, which changes with a restore or a recovery
  * @param recipientCluster the recipient's cluster ID, according to the sender's catalogue of groups
  */
 public record InterGroupMessageBatch(
@@ -56,7 +55,6 @@ public record InterGroupMessageBatch(
             messages.add(new PendingEffect(PendingEffect.readId(in), 0, "", in.bytes("message")));
         }
         ByteReader.require(!messages.isEmpty(), "messages", "there must be at least one");
-        boolean namesClusters = in.hasMore();
         return new InterGroupMessageBatch(
                 sender,
                 name,
@@ -64,7 +62,7 @@ public record InterGroupMessageBatch(
                 predecessor,
                 fill,
                 messages,
-                namesClusters ? in.int64("senderCluster") : 0,
-                namesClusters ? in.int64("recipientCluster") : 0);
+                in.int64("senderCluster"),
+                in.int64("recipientCluster"));
     }
 }

@@ -38,34 +38,6 @@ public record HostPlacementInfo(
         Map<Long, String> zones,
         List<FailedReplicaMove> failures,
         Set<Long> awaitingTasks) {
-    /**
-     * Creates an instance with only the fields that an older release (commit 4d560711) sends. The other fields are
-     * empty or unknown.
-     */
-    public HostPlacementInfo(
-            long id,
-            String zone,
-            String leaderZone,
-            Map<String, Integer> types,
-            String shortage,
-            Set<Long> leading,
-            Set<Long> stopped,
-            List<GroupDeclaration> declarations) {
-        this(
-                id,
-                zone,
-                leaderZone,
-                types,
-                shortage,
-                leading,
-                stopped,
-                declarations,
-                HostResourceReport.UNKNOWN,
-                Map.of(),
-                List.of(),
-                Set.of());
-    }
-
     public HostPlacementInfo with(Map<Long, String> knownZones, List<FailedReplicaMove> knownFailures) {
         return new HostPlacementInfo(
                 id,
@@ -113,9 +85,9 @@ public record HostPlacementInfo(
                     Set.copyOf(in.ids("leading")),
                     Set.copyOf(in.ids("stopped")),
                     in.list("declarations", GroupDeclaration::read),
-                    in.hasMore() ? HostResourceReport.read(in) : HostResourceReport.UNKNOWN,
+                    HostResourceReport.read(in),
                     readZones(in),
-                    in.hasMore() ? in.list("failures", FailedReplicaMove::read) : List.of(),
+                    in.list("failures", FailedReplicaMove::read),
                     in.hasMore() ? Set.copyOf(in.ids("awaitingTasks")) : Set.of());
         } catch (IllegalArgumentException e) {
             throw new MalformedException("declarations", String.valueOf(e.getMessage()));
@@ -128,11 +100,7 @@ public record HostPlacementInfo(
                 (entry, each) -> each.int64(entry.getKey()).text(entry.getValue()));
     }
 
-    /**
-     * Reads a map from host ID to zone. Returns an empty map if no input is left, because older hosts do not send this
-     * field.
-     */
     public static Map<Long, String> readZones(ByteReader all) throws MalformedException {
-        return all.hasMore() ? all.map("zones", in -> in.int64("host"), in -> in.text("zone")) : Map.of();
+        return all.map("zones", in -> in.int64("host"), in -> in.text("zone"));
     }
 }

@@ -12,7 +12,7 @@ import java.util.TreeSet;
 
 /**
  * A host's report of its capacity, the sizes of its replicas, and the progress of replica moves. The report is part of
- * a {@link HostPlacementInfo}, but older hosts (built from commit 4d560711) omit it.
+ * a {@link HostPlacementInfo}.
  *
  * @param sizes the sizes of the running replicas, by group ID
  * @param arrivals the replicas that are being moved to the host and do not vote yet, by group ID

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * @param source the ID that identifies the group as the source of its published events; 0 if it has none or the host
  *     does not know it
  * @param commit the replica's commit index
- * @param outgoing the outgoing voters of a joint configuration; empty otherwise, or if the host does not report them
+ * @param outgoing the outgoing voters of a joint configuration, or an empty list
  */
 public record ReplicaRecoveryInfo(
         long clusterId,
@@ -76,8 +76,8 @@ public record ReplicaRecoveryInfo(
                 new EntryId(in.int64("lastTerm"), in.int64("lastIndex")),
                 in.ids("voters"),
                 in.text("doubt"),
-                in.hasMore() ? in.int64("source") : 0,
-                in.hasMore() ? in.int64("commit") : 0,
-                in.hasMore() ? in.ids("outgoing") : List.of());
+                in.int64("source"),
+                in.int64("commit"),
+                in.ids("outgoing"));
     }
 }

@@ -141,7 +141,9 @@ public final class ReplicaStatusCollector {
                 UNKNOWN,
                 Optional.empty(),
                 List.of(NO_ANSWER + reason),
-                NO_ANSWER + reason);
+                NO_ANSWER + reason,
+                0,
+                0);
         return new ReplicaStatusSample(
                 report(lifecycle, status, status.voters(), List.of()),
                 lifecycle.isPlaced(),
@@ -164,7 +166,11 @@ public final class ReplicaStatusCollector {
                 0,
                 List.of(),
                 UNKNOWN,
-                Optional.of(lifecycle.status().whyNotRunning()));
+                Optional.of(lifecycle.status().whyNotRunning()),
+                List.of(),
+                "",
+                0,
+                0);
         List<Long> voters = hostsOf(lifecycle.lastVoters());
         return new ReplicaStatusSample(
                 report(lifecycle, status, voters, List.of()), lifecycle.isPlaced(), false, 0, List.of());

@@ -177,10 +177,8 @@ class EffectFormatsTest {
                 7);
         byte[] deletion =
                 EffectReportCodec.encode(new DeletionReport(true, Map.of("a", status), Map.of("b", "silent")));
-        assertThat(EffectReportCodec.decodeDeletion("a", deletion).dropped()).containsExactly(Map.entry("a", status));
-        assertThat(EffectReportCodec.decodeDeletion("a", new byte[] {1}).unanswered())
-                .containsExactly("a");
-        mutate(deletion, bytes -> EffectReportCodec.decodeDeletion("a", bytes));
+        assertThat(EffectReportCodec.decodeDeletion(deletion).dropped()).containsExactly(Map.entry("a", status));
+        mutate(deletion, EffectReportCodec::decodeDeletion);
         mutate(
                 EffectReportCodec.encode(new GapReport(gaps, Map.of("b", "silent"), true)),
                 EffectReportCodec::decodeGaps);

@@ -18,7 +18,21 @@ class HostStartupReadinessTest {
 
     private static ReplicaStatusSample stopped() {
         GroupStatus status = new GroupStatus(
-                "carts", "sum", 77, GroupStatus.State.STOPPED, 0, 0, 0, 0, List.of(), -1, Optional.of("no library"));
+                "carts",
+                "sum",
+                77,
+                GroupStatus.State.STOPPED,
+                0,
+                0,
+                0,
+                0,
+                List.of(),
+                -1,
+                Optional.of("no library"),
+                List.of(),
+                "",
+                0,
+                0);
         return new ReplicaStatusSample(
                 new ReplicaReport(status, List.of(), List.of(), 9, 9), true, false, 0, List.of());
     }
@@ -42,7 +56,9 @@ class HostStartupReadinessTest {
                 -1,
                 Optional.empty(),
                 List.of(warnings),
-                unreadyReason);
+                unreadyReason,
+                0,
+                0);
         return new ReplicaStatusSample(
                 new ReplicaReport(status, voters, List.of(), 9, 9), true, false, progress, List.of());
     }

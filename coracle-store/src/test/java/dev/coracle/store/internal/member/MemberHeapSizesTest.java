@@ -2,6 +2,7 @@ package dev.coracle.store.internal.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.GroupCounts;
 import dev.coracle.Heap;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
@@ -38,7 +39,10 @@ class MemberHeapSizesTest {
                 List.of(),
                 0,
                 heap,
-                0);
+                0,
+                List.of(),
+                GroupCounts.UNKNOWN,
+                List.of());
         heaps.note(round, List.of(report));
     }
 

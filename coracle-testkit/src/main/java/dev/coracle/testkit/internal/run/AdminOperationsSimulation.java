@@ -99,7 +99,8 @@ public final class AdminOperationsSimulation implements SeededSimulationRun {
                 course.answeredRequests(),
                 0,
                 0,
-                processes.network().lost());
+                processes.network().lost(),
+                SeedReport.Checkpoints.NONE);
     }
 
     private List<AdminScenarioRunner.Step> stepsOf(int round, List<AdminOperationType> kinds) {

@@ -95,7 +95,7 @@ public class FrameConnectionTest {
     }
 
     private static Handshake handshake(long cluster) {
-        return new Handshake(Handshake.VERSION, cluster, 0, 2, 1002, 1, "");
+        return new Handshake(Handshake.VERSION, cluster, 0, 2, 1002, 1, "", List.of(), "", "");
     }
 
     private static byte[] batch(long commit) {

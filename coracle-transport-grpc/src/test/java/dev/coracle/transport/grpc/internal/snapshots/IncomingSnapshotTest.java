@@ -5,13 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.contracts.TransportContract;
 import dev.coracle.transport.grpc.Handshake;
 import dev.coracle.transport.grpc.internal.wire.SnapshotHead;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class IncomingSnapshotTest {
     /** At the limit, an interrupted transfer gives way to another. One that is about to get its first connection must not. */
     @Test
     void aNewTransferDoesNotCountAsInterrupted() {
-        var head = new SnapshotHead(new Handshake(1, 77, 0, 1, 1001, 2, ""), TransportContract.install(1, 2), 10);
+        var head = new SnapshotHead(
+                new Handshake(1, 77, 0, 1, 1001, 2, "", List.of(), "", ""), TransportContract.install(1, 2), 10);
 
         assertThat(new IncomingSnapshot(null, null, null, head, ended -> {}).isWaiting())
                 .isFalse();

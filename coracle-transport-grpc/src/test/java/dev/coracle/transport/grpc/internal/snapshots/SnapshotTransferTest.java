@@ -102,7 +102,7 @@ class SnapshotTransferTest {
             GrpcTransport to, long from, long incarnation, long term, SnapshotMetadata metadata, long size) {
         RawPeer peer = new RawPeer(to.boundAddress(), GrpcMethods.SNAPSHOT);
         opened.add(peer);
-        Handshake handshake = new Handshake(Handshake.VERSION, CLUSTER, 0, from, incarnation, 2, "");
+        Handshake handshake = new Handshake(Handshake.VERSION, CLUSTER, 0, from, incarnation, 2, "", List.of(), "", "");
         Message message = new Message.InstallSnapshot(from, 2, term, Snapshot.of(metadata));
         return peer.send(LazilySerializedPayload.of(HEADS, new SnapshotHead(handshake, message, size)));
     }
