@@ -1,9 +1,10 @@
 package dev.coracle;
 
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Thrown by {@link StateMachine#apply(Object)} or a {@link RaftBuilder#commandCheck} to reject a command. The caller
+ * Thrown by {@link StateMachine#apply(Object)} or a {@link RaftBuilder#commandCheck} to reject a command, or by a query. The caller
  * receives a {@link RaftException} of kind {@link RaftException.Kind#REFUSED} with this exception as its cause, and all
  * members keep running. Any other exception from {@code apply} stops the member.
  *
@@ -16,11 +17,12 @@ public final class CommandRefusedException extends RuntimeException {
     /**
      * Creates an exception without a stack trace.
      *
-     * @param message the reason for the refusal, which is passed to the caller that proposed the command
+     * @param message the reason for the refusal, which is passed to the caller that proposed the command. Null
+     *     stands for "refused"
      */
-    public CommandRefusedException(String message) {
+    public CommandRefusedException(@Nullable String message) {
         // A refusal is an expected result, so it does not need a stack trace.
-        super(Objects.requireNonNull(message, "message"), null, false, false);
+        super(Objects.requireNonNullElse(message, "refused"), null, false, false);
     }
 
     @Override

@@ -18,8 +18,9 @@ public interface QueryableStateMachine<C, R extends @Nullable Object> extends St
      * Executes a read-only query and returns the response. This method must not change the state. It runs between
      * commands on the thread that applies them, so it must be fast.
      *
-     * <p>If it throws, the client receives the exception's message in a {@link CommandRefusedException}, and the member
-     * keeps running. If it hangs, the member gives up its leadership, and the query is refused rather than retried on
+     * <p>If it throws a {@link CommandRefusedException}, the query fails with {@link RaftException.Kind#REFUSED}. Any
+     * other exception fails it with {@link RaftException.Kind#APPLICATION}. The member keeps running in both cases. If
+     * it hangs, the member gives up its leadership, and the query is refused rather than retried on
      * the next leader.
      */
     R query(C query);

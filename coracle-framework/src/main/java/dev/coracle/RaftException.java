@@ -21,7 +21,17 @@ public final class RaftException extends RuntimeException {
         /** The request did not take effect, and is safe to retry. */
         RETRY,
         /** The outcome is unknown: the request may have taken effect, may take effect later, or may never do so. */
-        UNKNOWN
+        UNKNOWN,
+        /**
+         * The request was executed, but its result is unavailable. Do not retry it: a retry fails in the same way, or
+         * executes the request again.
+         */
+        DONE;
+
+        /** Returns true for {@link #UNKNOWN} and {@link #DONE}, and false if the request certainly had no effect. */
+        public boolean mayHaveTakenEffect() {
+            return this == UNKNOWN || this == DONE;
+        }
     }
 
     /**
@@ -39,7 +49,7 @@ public final class RaftException extends RuntimeException {
         TOO_LARGE,
         /**
          * The request was rejected, for the reason given in the exception's message. If the application rejected the
-         * command, the cause is a {@link CommandRefusedException}.
+         * command or query, the cause is a {@link CommandRefusedException}.
          */
         REFUSED,
         /** A leadership transfer was still in progress when the request timed out. */
@@ -60,11 +70,14 @@ public final class RaftException extends RuntimeException {
         SESSION_EXPIRED,
         /**
          * The request was executed, but its result is unavailable. For example, an earlier attempt in a
-         * {@link ClientSession} applied the command and the cluster did not retain the result, or the response to a
-         * query could not be encoded.
+         * {@link ClientSession} applied the command and the cluster did not retain the result, or the result could
+         * not be encoded or decoded. The certainty is {@link Certainty#DONE}.
          */
         RESULT_GONE,
-        /** The application's code, such as a query, threw an exception, which is available as the cause. */
+        /**
+         * The application's code, such as a query, threw an exception other than a refusal. The message describes that
+         * exception. After a local read, it is also the cause.
+         */
         APPLICATION
     }
 

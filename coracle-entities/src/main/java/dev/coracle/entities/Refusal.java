@@ -4,6 +4,7 @@ import dev.coracle.RaftException;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Thrown by a command or query to reject the request, for example because a business rule is violated. The command's
@@ -47,10 +48,10 @@ public final class Refusal extends RuntimeException {
      *
      * @param code a machine-readable code: 1 to 100 ASCII letters, digits, dots, hyphens and underscores, beginning
      *     with a letter or digit
-     * @param message a human-readable message; callers receive its first 500 characters
+     * @param message a human-readable message; callers receive its first 500 characters. Null stands for "refused"
      */
-    public Refusal(String code, String message) {
-        super(Objects.requireNonNull(message, "message"), null, false, false);
+    public Refusal(String code, @Nullable String message) {
+        super(Objects.requireNonNullElse(message, "refused"), null, false, false);
         this.code = EntityStringValidator.name("code", code);
     }
 

@@ -44,13 +44,12 @@ class RaftExceptionAdvice {
     private static final long LOG_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /**
-     * Matches the error message of a query that threw an exception, hung or is not supported. Members report these
+     * Matches the error message of a query that hung or is not supported. Members report these
      * server errors with the same exception type as a deliberate refusal by the application, so only the message
      * distinguishes them.
      */
     private static final Pattern BROKEN_QUERY = Pattern.compile(String.join(
             "|",
-            Pattern.quote(Phrase.QUERY_THREW.words()),
             "the query .*" + Pattern.quote(Phrase.QUERY_NOT_RETRIED.words()),
             Pattern.quote(Phrase.NO_QUERIES.words())));
 
@@ -171,7 +170,7 @@ class RaftExceptionAdvice {
         }
         return switch (kind) {
             case TOO_LARGE -> HttpStatus.BAD_REQUEST;
-            case REFUSED, SESSION_EXPIRED -> HttpStatus.CONFLICT;
+            case REFUSED, SESSION_EXPIRED, RESULT_GONE -> HttpStatus.CONFLICT;
             default -> HttpStatus.INTERNAL_SERVER_ERROR;
         };
     }
@@ -182,9 +181,6 @@ class RaftExceptionAdvice {
     }
 
     private static String outcome(RaftException failure) {
-        if (failure.kind() == RaftException.Kind.RESULT_GONE) {
-            return "An operation was already processed, but its result is no longer available.";
-        }
         if (Phrase.REUSED_KEY.begins(failure.getMessage())) {
             return "The idempotency key was already used for another command. Use a unique key for each command.";
         }
@@ -192,6 +188,7 @@ class RaftExceptionAdvice {
             case NOT_DONE -> "An operation failed without effect, and would fail again.";
             case RETRY -> "An operation failed without effect, and may succeed later.";
             case UNKNOWN -> "The outcome of an operation is unknown. Check the result before you retry.";
+            case DONE -> "An operation was processed, but its result is not available. Do not retry.";
         };
     }
 }

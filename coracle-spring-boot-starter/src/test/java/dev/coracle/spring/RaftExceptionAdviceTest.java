@@ -262,6 +262,7 @@ class RaftExceptionAdviceTest {
         }
         assertThat(RaftExceptionAdvice.status(Kind.TIMED_OUT, Certainty.UNKNOWN))
                 .isEqualTo(HttpStatus.GATEWAY_TIMEOUT);
+        assertThat(RaftExceptionAdvice.status(Kind.RESULT_GONE, Certainty.DONE)).isEqualTo(HttpStatus.CONFLICT);
         assertThat(RaftExceptionAdvice.status(Kind.REFUSED, Certainty.NOT_DONE)).isEqualTo(HttpStatus.CONFLICT);
     }
 

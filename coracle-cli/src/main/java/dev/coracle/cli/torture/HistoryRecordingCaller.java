@@ -39,7 +39,7 @@ final class HistoryRecordingCaller<I, O extends @Nullable Object> {
     }
 
     private synchronized void fail(int operation, RaftException failure) {
-        if (failure.certainty() == RaftException.Certainty.UNKNOWN) {
+        if (failure.certainty().mayHaveTakenEffect()) {
             history.unknown(operation, nanoClock.getAsLong());
         } else {
             history.failed(operation, nanoClock.getAsLong());

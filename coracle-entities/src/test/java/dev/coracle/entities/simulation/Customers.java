@@ -167,7 +167,7 @@ final class Customers {
 
     private void onFailure(Order order, RaftException failure) {
         audit.saw(failure.kind() + " " + failure.certainty());
-        audit.countTries(order.step, failure.certainty() == RaftException.Certainty.UNKNOWN ? 0 : -1);
+        audit.countTries(order.step, failure.certainty().mayHaveTakenEffect() ? 0 : -1);
         audit.require(
                 failure.kind() != RaftException.Kind.APPLICATION
                         || failure.getMessage().contains(Rules.BUG),

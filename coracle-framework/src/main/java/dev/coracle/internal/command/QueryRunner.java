@@ -10,7 +10,6 @@ import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.SchemaRecordingStateMachine;
 import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ProtocolErrorPhrase;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
@@ -327,8 +326,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
                     Failure.Kind.COMMAND_REFUSED,
                     cause instanceof CommandRefusedException refusal
                             ? refusal.getMessage()
-                            : ProtocolErrorPhrase.HARMFUL_QUERY.words() + "threw: "
-                                    + ApplicationCodeInvoker.describe(cause)));
+                            : Phrase.QUERY_THREW.words() + ApplicationCodeInvoker.describe(cause)));
         }
     }
 

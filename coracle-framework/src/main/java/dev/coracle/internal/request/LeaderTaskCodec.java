@@ -134,7 +134,7 @@ public final class LeaderTaskCodec {
 
     /**
      * Encodes the response for a successful task. If the codec throws, the response is instead a failure that tells the
-     * caller that the task may have taken effect.
+     * caller that the task has taken effect.
      */
     public static <T extends @Nullable Object> byte[] result(LeaderTask<T> task, T result, String group) {
         ByteWriter out = new ByteWriter().bool(true);
@@ -145,11 +145,9 @@ public final class LeaderTaskCodec {
                 return failure(NULL_RESULT, RawNode.NONE, "the request succeeded with a null result");
             }
             e.log(new MemberLogger(group).named("a request succeeded, but its result cannot be encoded"));
-            // For a query, report RESULT_GONE, which is not retried. With UNKNOWN, the caller would retry until its
-            // deadline, and encoding the result would fail every time.
-            Failure.Kind kind = task.isReadOnly() ? Failure.Kind.RESULT_GONE : Failure.Kind.UNKNOWN;
             return failure(ReplyCallbackFactory.failure(
-                    kind, "the request succeeded, but its result cannot be encoded: " + e.getMessage()));
+                    Failure.Kind.RESULT_GONE,
+                    "the request succeeded, but its result cannot be encoded: " + e.getMessage()));
         }
         return out.toByteArray();
     }

@@ -207,7 +207,8 @@ public final class PendingRequestTracker {
         RaftException.Certainty certainty = switch (failure.certainty()) {
             case NOT_DONE -> RaftException.Certainty.NOT_DONE;
             case RETRY -> RaftException.Certainty.RETRY;
-            case UNKNOWN -> RaftException.Certainty.UNKNOWN;
+            case UNKNOWN ->
+                kind == RaftException.Kind.RESULT_GONE ? RaftException.Certainty.DONE : RaftException.Certainty.UNKNOWN;
         };
         Throwable cause = null;
         if (failure.kind() == Failure.Kind.COMMAND_REFUSED) {
@@ -217,7 +218,7 @@ public final class PendingRequestTracker {
             cause = origin.failure();
         }
         String text = textOf(failure);
-        if (triedElsewhere && certainty != RaftException.Certainty.UNKNOWN) {
+        if (triedElsewhere && !certainty.mayHaveTakenEffect()) {
             certainty = RaftException.Certainty.UNKNOWN;
             text += "; the command may have been applied before the session was resumed";
         }
@@ -303,7 +304,14 @@ public final class PendingRequestTracker {
 
         @Override
         public void failed(Failure failure) {
-            fail(exception(failure));
+            // On the wire, only its text distinguishes a query's exception from a refusal.
+            if (onFailure.equals(countFailedRead)
+                    && failure.kind() == Failure.Kind.COMMAND_REFUSED
+                    && Phrase.QUERY_THREW.begins(failure.text())) {
+                failQuery(RaftException.Kind.APPLICATION, failure.text(), null);
+            } else {
+                fail(exception(failure));
+            }
         }
 
         public void fail(RaftException exception) {
@@ -333,13 +341,19 @@ public final class PendingRequestTracker {
 
         /** Fails the request because its query threw. The member keeps running. */
         public void threw(ApplicationCodeInvoker.FailedException failure) {
-            end(RaftException.Kind.APPLICATION.name());
-            promise.fail(new RaftException(
-                    RaftException.Kind.APPLICATION,
-                    RaftException.Certainty.NOT_DONE,
-                    null,
-                    Phrase.QUERY_THREW.words() + failure.getMessage(),
-                    failure.thrown()));
+            if (failure.thrown() instanceof CommandRefusedException refusal) {
+                failQuery(RaftException.Kind.REFUSED, refusal.getMessage(), refusal);
+            } else {
+                failQuery(
+                        RaftException.Kind.APPLICATION,
+                        Phrase.QUERY_THREW.words() + failure.getMessage(),
+                        failure.thrown());
+            }
+        }
+
+        private void failQuery(RaftException.Kind kind, String text, @Nullable Throwable cause) {
+            end(kind.name());
+            promise.fail(new RaftException(kind, RaftException.Certainty.NOT_DONE, null, text, cause));
         }
     }
 }

@@ -1,5 +1,6 @@
 package dev.coracle.internal.application;
 
+import static dev.coracle.RaftException.Certainty.DONE;
 import static dev.coracle.RaftException.Certainty.NOT_DONE;
 import static dev.coracle.RaftException.Certainty.RETRY;
 import static dev.coracle.RaftException.Certainty.UNKNOWN;
@@ -160,9 +161,9 @@ class ApplicationCodeInvokerTest {
             }
         }
         for (String step : List.of("encode result", "decode result")) {
-            assertThat(failure(client.propose(step)).certainty()).isEqualTo(UNKNOWN);
-            assertThat(failure(session.propose(step)).certainty()).isEqualTo(UNKNOWN);
-            assertThat(failure(client.query(step)).certainty()).isEqualTo(UNKNOWN);
+            assertThat(failure(client.propose(step)).certainty()).isEqualTo(DONE);
+            assertThat(failure(session.propose(step)).certainty()).isEqualTo(DONE);
+            assertThat(failure(client.query(step)).certainty()).isEqualTo(DONE);
         }
         assertThat(failure(raft.session(session.id(), session.nextSequence() - 1)
                                 .propose("decode result"))

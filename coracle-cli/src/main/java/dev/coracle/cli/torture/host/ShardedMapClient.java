@@ -71,7 +71,7 @@ public final class ShardedMapClient {
             return new Answer(value.isEmpty() ? 404 : 200, value);
         } catch (CompletionException e) {
             if (e.getCause() instanceof RaftException failure) {
-                boolean isRefused = failure.certainty() != RaftException.Certainty.UNKNOWN;
+                boolean isRefused = !failure.certainty().mayHaveTakenEffect();
                 return new Answer(isRefused ? 409 : 500, failure.kind() + ": " + failure.getMessage());
             }
             return new Answer(500, String.valueOf(e.getCause()));

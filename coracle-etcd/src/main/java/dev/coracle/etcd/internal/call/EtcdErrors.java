@@ -95,7 +95,7 @@ public final class EtcdErrors {
     }
 
     private static Status ofCluster(RaftException failure) {
-        if (failure.certainty() == RaftException.Certainty.UNKNOWN) {
+        if (failure.certainty().mayHaveTakenEffect()) {
             return TIMED_OUT;
         }
         boolean passing = failure.certainty() == RaftException.Certainty.RETRY;

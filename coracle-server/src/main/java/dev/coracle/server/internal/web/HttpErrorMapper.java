@@ -58,6 +58,7 @@ final class HttpErrorMapper {
             case NOT_DONE -> "";
             case RETRY -> " (certainly not done: it may be tried again)";
             case UNKNOWN -> " (it is not known whether it was done)";
+            case DONE -> " (it was done: do not try it again)";
         };
         String leader = failure.leader()
                 .map(member -> "\nleader: " + member.address() + ", id " + Long.toUnsignedString(member.id()))

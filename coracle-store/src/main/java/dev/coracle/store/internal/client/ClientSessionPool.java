@@ -107,7 +107,7 @@ final class ClientSessionPool {
      * failure.
      */
     private static RaftException notSent(RaftException failure) {
-        return failure.certainty() == RaftException.Certainty.UNKNOWN
+        return failure.certainty().mayHaveTakenEffect()
                 ? StoreExceptionFactory.retryable(failure.kind(), "no session could be opened: " + failure.getMessage())
                 : failure;
     }

@@ -21,10 +21,10 @@ public final class StoreExceptionFactory {
         return cause(failure) instanceof StoreException refusal && refusal.kind() == kind;
     }
 
-    /** Returns whether the outcome of a failed command is unknown, so that it may still be applied. */
+    /** Returns whether a failed command may have been applied, or may still be. */
     public static boolean isUnknown(Throwable failure) {
         return !(cause(failure) instanceof StoreException)
-                && RaftException.of(failure).certainty() == RaftException.Certainty.UNKNOWN;
+                && RaftException.of(failure).certainty().mayHaveTakenEffect();
     }
 
     /** Returns whether a request was rejected because the member, or the connection to it, was overloaded. */
@@ -39,6 +39,7 @@ public final class StoreExceptionFactory {
         if (cause(failure) instanceof RaftException raft) {
             return raft.kind() != RaftException.Kind.REFUSED
                     || raft.certainty() != RaftException.Certainty.NOT_DONE
+                    || StoreErrorMessagePrefix.STARTING.matches(raft)
                     || StoreErrorMessagePrefix.MEMBER_FAULT.matches(raft);
         }
         return is(StoreException.Kind.OVERLOADED, failure);

@@ -58,10 +58,10 @@ public final class CommandOutcomeChecker {
     }
 
     public void onFailed(int command, RaftException failure) {
-        if (failure.certainty() != RaftException.Certainty.UNKNOWN) {
+        if (!failure.certainty().mayHaveTakenEffect()) {
             refusals.put(command, failure);
             checkRefusal(command);
-        } else if (failure.kind() == RaftException.Kind.RESULT_GONE) {
+        } else if (failure.certainty() == RaftException.Certainty.DONE) {
             requireApplied(command);
         }
     }

@@ -406,6 +406,6 @@ final class SimulatedClients<C, R extends @Nullable Object, S extends StateMachi
     }
 
     private static boolean isCertain(RaftException failure) {
-        return failure.certainty() != RaftException.Certainty.UNKNOWN;
+        return !failure.certainty().mayHaveTakenEffect();
     }
 }

@@ -203,7 +203,7 @@ final class MapOperations {
                 into.ok(operation, output, context.nowNanos());
             }
         } catch (RaftException | StoreException e) {
-            if (e instanceof RaftException failure && failure.certainty() == RaftException.Certainty.UNKNOWN) {
+            if (e instanceof RaftException failure && failure.certainty().mayHaveTakenEffect()) {
                 into.unknown(operation, context.nowNanos());
             } else {
                 into.failed(operation, context.nowNanos());

@@ -58,7 +58,7 @@ public final class MemoryPressureOperations {
             puts.add(user.keys().put(put).whenComplete((result, failure) -> {
                 Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
                 if (cause instanceof StoreException
-                        || (cause instanceof RaftException e && e.certainty() != RaftException.Certainty.UNKNOWN)) {
+                        || (cause instanceof RaftException e && !e.certainty().mayHaveTakenEffect())) {
                     refused.add(put.key());
                     requireNotBoth(put.key());
                 }
