@@ -6,7 +6,10 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import dev.coracle.RaftException.Certainty;
 import dev.coracle.RaftException.Kind;
 import dev.coracle.effects.Once;
+import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -15,9 +18,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A request fails with the same kind and certainty on a member and through a client. */
+/** How failures of the application reach callers and operators. */
 @Tag("slow")
 class OutcomesTest {
     private static Raft<String, String, Script> raft;
@@ -39,6 +43,10 @@ class OutcomesTest {
                 case "malformed" -> throw new CommandRefusedException("\ud800\0%s{}");
                 case "mimic" -> throw new CommandRefusedException("the query threw: nothing");
                 case "bug" -> throw new IllegalStateException("a bug");
+                case "full" -> throw new UncheckedIOException(new IOException("No space left on device"));
+                case "broken" -> throw new UncheckedIOException(new IOException("Input/output error"));
+                case "sql" -> throw new IllegalStateException("insert", new SQLException("database or disk is full"));
+                case "storage" -> throw new DiskStateMachine.StorageFailedException("bad sector", new IOException());
                 case "large" -> "x".repeat(100_000);
                 default -> request;
             };
@@ -55,11 +63,7 @@ class OutcomesTest {
 
     @BeforeAll
     static void start() throws Exception {
-        raft = Raft.builder(new Script(), Codec.utf8(), Codec.utf8())
-                .raftAddress("127.0.0.1:0")
-                .inMemory()
-                .requestTimeout(Cluster.PATIENCE)
-                .start();
+        raft = startMember();
         client = RaftClient.builder(Codec.utf8(), Codec.utf8())
                 .addresses(raft.raftAddress())
                 .requestTimeout(Cluster.PATIENCE)
@@ -116,6 +120,24 @@ class OutcomesTest {
                     assertThat(failure.kind()).isEqualTo(Kind.RESULT_GONE);
                     assertThat(failure.certainty()).isEqualTo(Certainty.DONE);
                 });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"full,No space left", "broken,Input/output error", "sql,disk is full", "storage,bad sector"})
+    void aDiskErrorIsNotBlamedOnTheCommand(String command, String error) throws Exception {
+        try (var member = startMember()) {
+            var unused = member.propose(command);
+
+            assertThat(member.stopped().join().text()).contains(error).doesNotContain("skipEntry", "fixed version");
+        }
+    }
+
+    private static Raft<String, String, Script> startMember() throws Exception {
+        return Raft.builder(new Script(), Codec.utf8(), Codec.utf8())
+                .raftAddress("127.0.0.1:0")
+                .inMemory()
+                .requestTimeout(Cluster.PATIENCE)
+                .start();
     }
 
     private static Stream<CompletableFuture<String>> queries(String request) {

@@ -1,5 +1,6 @@
 package dev.coracle.internal.local;
 
+import dev.coracle.DiskStateMachine;
 import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.settings.LogEntryToSkip;
 import dev.coracle.internal.state.EffectStateHandler;
@@ -8,6 +9,11 @@ import dev.coracle.internal.state.StateDivergedException;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Check;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the error message that tells an operator why a member has stopped and what to do about it. */
@@ -17,6 +23,13 @@ public final class MemberFailureMessageBuilder {
     static final String OUT_OF_MEMORY =
             "the process has run out of memory. No acknowledged write is lost. Stop the process, since"
                     + " other parts of it may have failed as well, and give it more memory, or smaller commands and limits";
+
+    /** Matches the errors for a full disk of Unix, Windows and SQLite. */
+    private static final Pattern DISK_FULL = Pattern.compile(
+            "No space left on device|Dis[ck] quota exceeded|not enough space on the disk|database or disk is full");
+
+    /** Limits the search in a chain of causes, which could contain a cycle. */
+    private static final int MAX_CAUSES = 10;
 
     private MemberFailureMessageBuilder() {}
 
@@ -51,19 +64,17 @@ public final class MemberFailureMessageBuilder {
      * Java does not expose error numbers.
      */
     public static boolean isTemporary(@Nullable Throwable failure) {
-        Throwable cause = failure;
-        // Limit the depth, because the chain of causes could contain a cycle.
-        for (int depth = 0; cause != null && depth < 10; depth++, cause = cause.getCause()) {
-            if ((cause instanceof StorageException storage && storage.isTemporary())
-                    || (cause instanceof IOException
-                            && String.valueOf(cause.getMessage()).contains("Too many open files"))) {
-                return true;
-            }
-        }
-        return false;
+        return causesOf(failure)
+                .anyMatch(cause -> (cause instanceof StorageException storage && storage.isTemporary())
+                        || (cause instanceof IOException
+                                && String.valueOf(cause.getMessage()).contains("Too many open files")));
     }
 
-    /** Returns the advice for a disk-based state machine that could not access its files while applying a command. */
+    private static Stream<Throwable> causesOf(@Nullable Throwable failure) {
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSES);
+    }
+
+    /** Returns the advice for a state machine that could not access its files while applying a command. */
     public static String ofDisk(RunningCommandTracker.Failed command) {
         return "the state machine could not use its files at entry " + command.index() + ": "
                 + ApplicationCodeInvoker.describe(command.thrown())
@@ -77,11 +88,29 @@ public final class MemberFailureMessageBuilder {
      */
     public static String of(RunningCommandTracker.Failed command, long clusterId, String skipSetting) {
         Class<?> type = command.type();
+        Throwable thrown = command.thrown();
+        LogEntryToSkip entry = new LogEntryToSkip(clusterId, command.index());
+        if (thrown instanceof DiskStateMachine.StorageFailedException) {
+            return ofDisk(command);
+        }
+        // A parser may throw an UncheckedIOException too, and any message may quote the command.
+        Optional<String> diskError = causesOf(thrown)
+                .map(ApplicationCodeInvoker::describe)
+                .filter(text -> DISK_FULL.matcher(text).find())
+                .findFirst()
+                .or(() -> Optional.of(ApplicationCodeInvoker.describe(thrown))
+                        .filter(text -> thrown instanceof UncheckedIOException));
+        if (type != null && diskError.isPresent()) {
+            return "the state machine had an I/O error at entry " + command.index() + ": " + diskError.get()
+                    + ". Check whether the disk is full or has failed, and restart the member. No acknowledged write is"
+                    + " lost. The command is the cause only if every member fails at the entry \"" + entry
+                    + "\" with a healthy disk. " + GUIDE;
+        }
         return "the state machine failed at entry " + command.index()
                 + (type == null ? ", a command of unknown type: " : ", a command of type " + type.getTypeName() + ": ")
-                + ApplicationCodeInvoker.describe(command.thrown())
+                + ApplicationCodeInvoker.describe(thrown)
                 + ". No acknowledged write is lost, but a restart applies this entry again. Deploy a fixed version; or, if"
                 + " no member has applied the entry and the service cannot wait, start every member with " + skipSetting
-                + " set to \"" + new LogEntryToSkip(clusterId, command.index()) + "\". " + GUIDE;
+                + " set to \"" + entry + "\". " + GUIDE;
     }
 }

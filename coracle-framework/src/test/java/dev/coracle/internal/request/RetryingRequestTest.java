@@ -155,16 +155,19 @@ class RetryingRequestTest {
     @Test
     void noFailureOfALaterTryRemovesTheDoubt() {
         for (Failure.Kind kind : Failure.Kind.values()) {
+            // Only a response that proves the command's execution ends the doubt.
+            boolean isDone = kind == Failure.Kind.RESULT_GONE;
+            RaftException.Certainty expected = isDone ? RaftException.Certainty.DONE : UNKNOWN;
             script.answer(LeaderTaskCodec.failure(failure(kind)));
             assertThat(certainty(opened().propose("x")).name())
-                    .isEqualTo(kind.certainty().name());
+                    .isEqualTo(isDone ? "DONE" : kind.certainty().name());
             assertThat(certainty(Internals.session(requests, SessionSequenceWindow.resumed(SESSION, 1))
                             .propose("x")))
                     .as("resumed, %s", kind)
-                    .isEqualTo(UNKNOWN);
+                    .isEqualTo(expected);
             script.answer(
                     LeaderTaskCodec.failure(failure(Failure.Kind.TIMED_OUT)), LeaderTaskCodec.failure(failure(kind)));
-            assertThat(certainty(opened().propose("x"))).as("%s", kind).isEqualTo(UNKNOWN);
+            assertThat(certainty(opened().propose("x"))).as("%s", kind).isEqualTo(expected);
         }
     }
 
