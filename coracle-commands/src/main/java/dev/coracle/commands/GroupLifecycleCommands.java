@@ -131,7 +131,7 @@ final class GroupLifecycleCommands {
                 GroupRestore restore = in.isOfHosts() ? ofHosts(in) : ofGroup(in);
                 restore = replace ? restore.replacing() : restore;
                 restore = restore.revisions(options.revisions())
-                        .onLastEvent(new LastSurvivingEventPrinter(out, options.publishes()));
+                        .onLastEvent(new LastSurvivingEventPrinter(out, options.publishes(), name));
                 if (replace) {
                     List<String> chosen = name == null ? groups : List.of(name);
                     out.println(TerminalText.escape("replacing the current state of "

@@ -116,7 +116,8 @@ class ReleaseAfterRestoreTest {
                         .join();
             }
             run("backup", root.resolve("first"), at);
-            run("restore-groups", root.resolve("first"), "--group=orders/0", "--as=monday", at);
+            assertThat(run("restore-groups", root.resolve("first"), "--group=orders/0", "--as=monday", at))
+                    .contains("`cluster effects --release --group monday`");
             // An operator's request waits until the copy has logged its new identity.
             host.replica("monday")
                     .orElseThrow()
