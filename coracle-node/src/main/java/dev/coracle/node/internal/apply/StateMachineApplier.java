@@ -106,7 +106,7 @@ public final class StateMachineApplier extends ApplicationCodeWorker {
     @Override
     protected int turn(long nowNanos) throws StorageException {
         int count = 0;
-        while (count < TURN_LIMIT) {
+        while (count < TURN_LIMIT && !lifecycle.hasStopped()) {
             StateMachineTask next = work.poll();
             if (next == null) {
                 break;
@@ -114,6 +114,10 @@ public final class StateMachineApplier extends ApplicationCodeWorker {
             activity.enter();
             perform(next);
             activity.leave();
+            if (lifecycle.hasStopped() && !(next instanceof StateMachineTask.Pin)) {
+                // The task may be incomplete, so do not report it as finished.
+                break;
+            }
             Check.that(finished.offer(next), "more work came back than was handed out");
             if (next instanceof StateMachineTask.Pin pin && pin.pinned != null && lifecycle.hasStopped()) {
                 // The node has stopped, so the view of the state machine that was just captured may never be written as
@@ -157,6 +161,9 @@ public final class StateMachineApplier extends ApplicationCodeWorker {
 
     private void read(List<NodeRequest.Read> reads) {
         for (NodeRequest.Read read : reads) {
+            if (lifecycle.hasStopped()) {
+                return;
+            }
             begin(StateMachineCallMonitor.Step.READ, appliedIndex);
             read.done(appliedIndex);
         }
@@ -173,7 +180,8 @@ public final class StateMachineApplier extends ApplicationCodeWorker {
         long begin = clock.nanoTime();
         int change = 0;
         int answered = 0;
-        for (int i = 0; i < entries.size(); i++) {
+        int i = 0;
+        for (; i < entries.size() && !lifecycle.hasStopped(); i++) {
             if (i - answered == MAX_HELD_RESULTS) {
                 finish(requests, answered, i);
                 answered = i;
@@ -197,8 +205,8 @@ public final class StateMachineApplier extends ApplicationCodeWorker {
             appliedTerm = entry.term();
             activity.appliedTo(appliedIndex);
         }
-        observer.onApplied(clock.nanoTime() - begin, entries.size());
-        finish(requests, answered, entries.size());
+        observer.onApplied(clock.nanoTime() - begin, i);
+        finish(requests, answered, i);
     }
 
     private static void finish(NodeRequest.@Nullable Replicated<?> @Nullable [] requests, int from, int to) {
