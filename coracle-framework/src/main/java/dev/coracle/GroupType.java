@@ -47,7 +47,8 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
      *
      * @param name the type's name, which must be the same on all hosts and clients: 1 to 100 ASCII letters, digits,
      *     dots, hyphens and underscores, beginning with a letter or digit
-     * @param machines creates an empty state machine for the given group name, each time a replica starts. To detect
+     * @param machines creates a state machine for the given group name, each time a replica starts. Its state must be
+     *     empty if the group is new. To detect
      *     errors early, a host also calls this function at startup, once for each declared group or set of shards. The
      *     host fails to start if the function throws
      */

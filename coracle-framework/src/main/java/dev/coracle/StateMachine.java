@@ -18,11 +18,14 @@ import org.jspecify.annotations.Nullable;
  * diverge. To reject a command, return an error result or throw a {@link CommandRefusedException}. An exception while
  * taking a snapshot fails only that snapshot, so snapshot code must not change the state.
  *
- * <p>After a member has stopped, its state machine instance can be used to start a member again. To make this possible,
- * Coracle takes a snapshot of the initial state at the first start, and keeps it if it is at most 1 MiB. If a later
- * start finds no stored snapshot, Coracle resets the instance by restoring the initial state. This restore runs on
- * another thread, before any command is applied. If the instance needs a reset but its initial state could not be
- * saved, the start is refused.
+ * <p>The initial members of a cluster take a snapshot before their first command. A member that restarts or joins
+ * therefore calls {@link #restore} before {@code apply}. The state may be kept outside the heap, for example in a file,
+ * provided that it is the same on all initial members at their first start, and that {@code restore} replaces all of it.
+ *
+ * <p>After a member has stopped, its state machine instance can be used to start a member again. If that member has no
+ * snapshot, Coracle first resets the instance by restoring its initial state, on the thread that starts the member.
+ * This requires that the instance has written a snapshot of at most 1 MiB before its first change. Otherwise it can
+ * only join a cluster, or start from a stored snapshot.
  *
  * @param <C> the type of the commands
  * @param <R> the type of the results, or {@link Void} if there are none

@@ -7,6 +7,7 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,7 +40,7 @@ class DamagedSnapshotTest {
             Path file;
             try (var files = Files.walk(directory)) {
                 file = files.filter(path -> path.toString().endsWith(".snap"))
-                        .findAny()
+                        .max(Comparator.naturalOrder())
                         .orElseThrow();
             }
             byte[] sound = Files.readAllBytes(file);

@@ -139,7 +139,7 @@ class InspectorTest {
                 .contains("Member      | id 1 of cluster \"default\", member, at " + address + "\n")
                 .containsPattern("HardState   \\| term \\d+, vote 1, commit \\d+\n")
                 .contains("ConfState   | voters [1@" + address + "], learners []\n")
-                .contains("Snapshot    | none\n")
+                .contains("Snapshot    | index 1, term 1, voters [1@" + address + "], learners []\n")
                 .contains("First index | 1\n")
                 .containsPattern("Last index  \\| \\d+, term \\d+\n");
         assertThat(metadata(root.resolve("a"), RAW)).contains("ConfState   | voters [1], learners []\n");

@@ -126,7 +126,7 @@ class SingleMemberTest {
         raft.propose("one").join();
         raft.snapshot().join();
         assertThat(syncs.get()).isPositive().isEqualTo(raft.status().syncs());
-        assertThat(snapshots.get()).isEqualTo(1);
+        assertThat(snapshots.get()).as("the initial and the requested snapshot").isEqualTo(2);
     }
 
     @Test

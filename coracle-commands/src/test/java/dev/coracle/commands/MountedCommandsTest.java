@@ -10,6 +10,7 @@ import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.RaftHost;
 import dev.coracle.StateMachine;
+import dev.coracle.testsupport.Await;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -159,7 +160,15 @@ class MountedCommandsTest {
         try (var leader =
                 member(one).catchUpEntries(0).snapshotBytesPerSecond(1 << 20).start()) {
             String at = "--at=" + leader.raftAddress();
-            member(two).learner(true).join(leader.raftAddress()).start().close();
+            try (var joined = member(two).learner(true).join(leader.raftAddress()).start()) {
+                // The leader retains its log for a new member, until it takes a snapshot that the member has reached.
+                joined.openSession().join();
+                Await.until("the learner", () -> {
+                    var status = leader.status();
+                    return status.progress().stream().allMatch(peer -> peer.match() == status.lastIndex());
+                });
+                leader.snapshot().join();
+            }
             leader.propose("a table").join();
             leader.snapshot().join();
             try (var learner = member(two).start()) {

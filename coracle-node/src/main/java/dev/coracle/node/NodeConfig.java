@@ -554,6 +554,15 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
+         * Makes a node without a snapshot take one as early as it can. By default, the first snapshot is taken like any
+         * other.
+         */
+        public Builder firstSnapshot(FirstSnapshotPolicy value) {
+            settings.firstSnapshot = Objects.requireNonNull(value, "firstSnapshot");
+            return this;
+        }
+
+        /**
          * Validates the values and builds the configuration. The Raft core checks the id and the ticks further when the
          * node is created.
          *

@@ -12,6 +12,7 @@ import dev.coracle.StartException;
 import dev.coracle.ValueStateMachine;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.node.FileDisk;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
@@ -85,6 +86,11 @@ class StoreKindTest {
         }
         ClusterIdentityFile.read(DISK, directory).withKind("").write(DISK, directory);
         if (!hasSnapshot) {
+            // Old releases took no initial snapshot.
+            Files.delete(directory.resolve("initial-snapshot"));
+            for (String name : DISK.list(directory.resolve("snap"))) {
+                Files.delete(directory.resolve("snap").resolve(name));
+            }
             try (var mistaken = application()
                     .segmentBytes(64 << 10)
                     .dataDirectory(directory)

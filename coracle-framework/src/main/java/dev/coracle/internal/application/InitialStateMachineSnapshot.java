@@ -5,7 +5,9 @@ import dev.coracle.StateMachine;
 import dev.coracle.internal.base.FrameworkLogging;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.FilterOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -15,8 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A copy of a state machine's state, saved before any member changed it. If an application reuses a state machine
- * instance, the instance is reset to this state, because a member without a snapshot replays its whole log.
+ * Tracks the members that use a state machine instance, and keeps a copy of the snapshot that was taken before its first
+ * change. A data directory's snapshot resets the instance at a restart. The copy resets it for a member without a
+ * snapshot, such as a new cluster in memory.
  *
  * <p>This object must not reference the state machine, because it is a value in a map whose weak key is that state
  * machine.
@@ -27,23 +30,26 @@ final class InitialStateMachineSnapshot {
 
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
-    /** A buffer limited to {@link #MAX_BYTES}. */
-    private static final class BoundedBuffer extends ByteArrayOutputStream {
-        @Override
-        public synchronized void write(int value) {
-            require(1);
-            super.write(value);
+    /** Forwards the bytes of a snapshot, and keeps them unless they exceed {@link #MAX_BYTES}. */
+    private static final class CopyingStream extends FilterOutputStream {
+        private @Nullable ByteArrayOutputStream copy = new ByteArrayOutputStream();
+
+        CopyingStream(OutputStream out) {
+            super(out);
         }
 
         @Override
-        public synchronized void write(byte[] bytes, int offset, int length) {
-            require(length);
-            super.write(bytes, offset, length);
+        public void write(int value) throws IOException {
+            write(new byte[] {(byte) value}, 0, 1);
         }
 
-        private void require(int more) {
-            if (size() + more > MAX_BYTES) {
-                throw new IllegalStateException("the state is longer than " + MAX_BYTES + " bytes");
+        @Override
+        public void write(byte[] bytes, int offset, int length) throws IOException {
+            out.write(bytes, offset, length);
+            if (copy != null && length <= MAX_BYTES - copy.size()) {
+                copy.write(bytes, offset, length);
+            } else {
+                copy = null;
             }
         }
     }
@@ -54,13 +60,10 @@ final class InitialStateMachineSnapshot {
      */
     private final AtomicInteger users = new AtomicInteger();
 
-    /** Whether an attempt has been made to save the state machine's initial state. */
-    private boolean saveAttempted;
+    /** The serialized initial state, or null if no snapshot of it was written, or if the snapshot was too large. */
+    private volatile byte @Nullable [] state;
 
-    /** The serialized initial state, or null if the state was too large or serializing it failed. */
-    private byte @Nullable [] state;
-
-    private boolean changed;
+    private volatile boolean changed;
 
     /**
      * One supplier for each member that was closed while a call to the state machine was hanging. A supplier returns
@@ -72,12 +75,14 @@ final class InitialStateMachineSnapshot {
      * Registers a member as a user of the state machine, and resets the state machine if an earlier member changed it.
      *
      * @param hasSnapshot whether the member starts by restoring a snapshot, which makes the reset unnecessary
+     * @param expectsSnapshot whether the member may still receive a snapshot before its first command
+     * @return false if the state machine could not be reset, so that only the expected snapshot can make it usable
      * @throws StartException if a required reset fails, or if a thread of a closed member still hangs in the state
      *     machine
      */
-    void begin(StateMachine<?, ?> machine, boolean hasSnapshot) throws StartException {
+    boolean begin(StateMachine<?, ?> machine, boolean hasSnapshot, boolean expectsSnapshot) throws StartException {
         requireNotAbandoned();
-        use(machine, hasSnapshot);
+        return use(machine, hasSnapshot, expectsSnapshot);
     }
 
     /**
@@ -98,7 +103,8 @@ final class InitialStateMachineSnapshot {
         }
     }
 
-    private synchronized void use(StateMachine<?, ?> machine, boolean hasSnapshot) throws StartException {
+    private synchronized boolean use(StateMachine<?, ?> machine, boolean hasSnapshot, boolean expectsSnapshot) throws StartException {
+        boolean usable = true;
         if (users.get() > 0) {
             // Two members share this state machine. Only warn, because sharing is safe if the state machine is
             // stateless.
@@ -106,18 +112,23 @@ final class InitialStateMachineSnapshot {
                     "state machine: another member of this process uses {}, too; each member needs its own instance",
                     machine.getClass().getName());
         } else if (changed && !hasSnapshot) {
-            reset(machine);
+            usable = state != null || !expectsSnapshot;
+            if (usable) {
+                reset(machine);
+            }
         }
         users.incrementAndGet();
+        return usable;
     }
 
     private void reset(StateMachine<?, ?> machine) throws StartException {
-        if (state == null) {
-            throw refused("its initial state exceeded " + MAX_BYTES + " bytes or could not be written", null);
+        byte[] saved = state;
+        if (saved == null) {
+            throw refused("no snapshot of its initial state of at most " + MAX_BYTES + " bytes was taken", null);
         }
         boolean interrupted = Thread.interrupted();
         try {
-            machine.restore(new ByteArrayInputStream(state));
+            machine.restore(new ByteArrayInputStream(saved));
             changed = false;
         } catch (IOException | RuntimeException | Error e) {
             throw refused("restoring its initial state failed", e);
@@ -137,34 +148,20 @@ final class InitialStateMachineSnapshot {
                 cause);
     }
 
-    /**
-     * Saves the state machine's state on the first call, and does nothing afterwards. Must be called on the state
-     * machine's thread.
-     */
-    synchronized void save(StateMachine<?, ?> machine) {
-        if (saveAttempted) {
-            return;
-        }
-        saveAttempted = true;
-        BoundedBuffer bytes = new BoundedBuffer();
-        try (StateMachine.PinnedState pinned = machine.snapshot()) {
-            pinned.writeTo(bytes);
-            state = bytes.toByteArray();
-        } catch (Exception | Error e) {
-            // Log only at debug level: the application did not ask for this snapshot, and most applications never reuse
-            // a state machine.
-            LOG.debug("state machine: its initial state could not be saved", e);
-        } finally {
-            Thread.interrupted();
-        }
+    /** Returns whether the state machine is unchanged, and no copy of its state has been kept yet. */
+    boolean needsCopy() {
+        return !changed && state == null;
     }
 
-    /**
-     * Saves the initial state and marks the state machine as changed. Called on the state machine's thread before a
-     * member's first change.
-     */
-    synchronized void beforeChange(StateMachine<?, ?> machine) {
-        save(machine);
+    /** Writes a snapshot of the initial state, and keeps a copy of it. */
+    void writeAndCopy(StateMachine.PinnedState pinned, OutputStream out) throws IOException {
+        CopyingStream copying = new CopyingStream(out);
+        pinned.writeTo(copying);
+        state = copying.copy == null ? null : copying.copy.toByteArray();
+    }
+
+    /** Records that a member is about to change the state machine. */
+    void beforeChange() {
         changed = true;
     }
 

@@ -4,6 +4,7 @@ import dev.coracle.DiskStateMachine;
 import dev.coracle.EntryInfo;
 import dev.coracle.StartException;
 import dev.coracle.StateMachine;
+import dev.coracle.internal.base.FrameworkLogging;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -14,12 +15,25 @@ import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Wraps a state machine for use by one member. Delegates all calls, and saves the initial state before the first
- * change, so that the instance can be reset if another member uses it later.
+ * Wraps a state machine for use by one member. Delegates all calls, and keeps a snapshot of the initial
+ * state, so that the instance can be reset if another member uses it later.
  */
 public final class ResettableStateMachine<C, R extends @Nullable Object> implements StateMachine<C, R> {
+    /** Signals that a joining member would have to replay the log into an instance that another member has changed. */
+    public static final class NotResetException extends IllegalStateException {
+        private static final long serialVersionUID = 1L;
+
+        NotResetException() {
+            super("state machine: a member has used it before, and the leader has no snapshot: create a new instance");
+        }
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
     private final StateMachine<C, R> machine;
     private final StateMachine<C, R> delegate;
     private final InitialStateMachineSnapshot initial;
@@ -39,6 +53,12 @@ public final class ResettableStateMachine<C, R extends @Nullable Object> impleme
     /** Whether this member has changed the state machine. Accessed only by the state machine's thread. */
     private boolean changed;
 
+    /** Whether the state machine still has the state that an earlier member left in it. */
+    private boolean stale;
+
+    /** Whether the node takes a snapshot of the initial state. If not, this wrapper takes one for itself. */
+    private boolean nodeTakesSnapshot;
+
     /**
      * Creates the wrapper for one member.
      *
@@ -55,20 +75,18 @@ public final class ResettableStateMachine<C, R extends @Nullable Object> impleme
      * Reserves the state machine instance for this member, so that no other member can use it at the same time. Called
      * before the state machine's thread starts. See {@link InitialStateMachineSnapshot#begin}.
      */
-    public void begin(boolean hasSnapshot) throws StartException {
+    public void begin(boolean hasSnapshot, boolean usesInitialSnapshot, boolean isFounder) throws StartException {
+        nodeTakesSnapshot = usesInitialSnapshot;
         if (onDisk) {
             initial.beginAlone();
         } else {
-            initial.begin(machine, hasSnapshot);
+            stale = !initial.begin(machine, hasSnapshot, usesInitialSnapshot && !isFounder);
         }
     }
 
-    /** Saves the initial state now instead of at the first command. Must be called on the state machine's thread. */
-    public void saveInitialState() {
+    /** Records that the current thread may call the state machine directly, for example to run a query. */
+    public void addCaller() {
         callers.add(Thread.currentThread());
-        if (!onDisk) {
-            initial.save(machine);
-        }
     }
 
     /**
@@ -101,14 +119,19 @@ public final class ResettableStateMachine<C, R extends @Nullable Object> impleme
 
     @Override
     public PinnedState snapshot() {
-        // Save the initial state first. Saving takes a snapshot too, which must not overlap with the one taken here.
-        saveInitialState();
+        requireReset();
+        addCaller();
+        boolean copies = !onDisk && initial.needsCopy();
         PinnedState pinned = Objects.requireNonNull(delegate.snapshot(), "snapshot() returned null");
         return new PinnedState() {
             @Override
             public void writeTo(OutputStream out) throws IOException {
-                callers.add(Thread.currentThread());
-                pinned.writeTo(out);
+                addCaller();
+                if (copies) {
+                    initial.writeAndCopy(pinned, out);
+                } else {
+                    pinned.writeTo(out);
+                }
             }
 
             @Override
@@ -120,15 +143,37 @@ public final class ResettableStateMachine<C, R extends @Nullable Object> impleme
 
     @Override
     public void restore(InputStream in) throws IOException {
+        stale = false;
         beforeChange();
         delegate.restore(in);
     }
 
     private void beforeChange() {
         if (!changed && !onDisk) {
+            requireReset();
             changed = true;
-            callers.add(Thread.currentThread());
-            initial.beforeChange(machine);
+            addCaller();
+            if (!nodeTakesSnapshot && initial.needsCopy()) {
+                copyInitialState();
+            }
+            initial.beforeChange();
+        }
+    }
+
+    private void requireReset() {
+        if (stale) {
+            throw new NotResetException();
+        }
+    }
+
+    private void copyInitialState() {
+        try (PinnedState pinned = machine.snapshot()) {
+            initial.writeAndCopy(pinned, OutputStream.nullOutputStream());
+        } catch (Exception | Error e) {
+            // The application did not ask for this snapshot, and most applications never reuse a state machine.
+            LOG.debug("state machine: its initial state could not be saved", e);
+        } finally {
+            Thread.interrupted();
         }
     }
 }

@@ -2,6 +2,7 @@ package dev.coracle.internal.local;
 
 import dev.coracle.StateMachine;
 import dev.coracle.internal.checkpoint.DiskStateMachineLifecycle;
+import dev.coracle.internal.directory.InitialSnapshotMarkerFile;
 import dev.coracle.internal.effects.state.ChecksumVerificationProgressFile;
 import dev.coracle.internal.state.SkippedEntryMarkerFiles;
 import dev.coracle.node.StorageException;
@@ -35,6 +36,15 @@ public interface GroupStorage {
      */
     @Nullable
     SkippedEntryMarkerFiles skipFiles();
+
+    /** Returns the marker of a founder that takes an initial snapshot, or null for an in-memory member. */
+    @Nullable
+    InitialSnapshotMarkerFile initialSnapshotMarker();
+
+    /** Returns whether an old release has left no record of the kind of application that wrote the data. */
+    default boolean lacksKind() {
+        return false;
+    }
 
     /** Returns whether the member has joined as a learner and still awaits its promotion to voter. */
     boolean awaitsVote();

@@ -89,7 +89,7 @@ public final class RaftNodeStarter {
         Objects.requireNonNull(node.get()).staleRead(deadlineNanos, new Reply<>() {
             @Override
             public void done(Long index) {
-                machine.saveInitialState();
+                machine.addCaller();
                 if (fitsLog.getAsBoolean()) {
                     restored.complete(VoidResult.DONE);
                 } else {

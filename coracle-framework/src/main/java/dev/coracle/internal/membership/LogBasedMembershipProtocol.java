@@ -82,6 +82,11 @@ public final class LogBasedMembershipProtocol implements RootGroupMembershipProt
                 .heartbeatNotes(new DivergenceDetector(replica.hash(), file::id, replica::membership, replica.log()));
     }
 
+    @Override
+    public boolean isFounder() {
+        return directory.member().isFirstMember();
+    }
+
     private static List<Bootstrap.Peer> bootstrap(ClusterIdentityFile file) {
         List<Bootstrap.Peer> bootstrap = new ArrayList<>();
         boolean alone = file.firstMembers().size() == 1;

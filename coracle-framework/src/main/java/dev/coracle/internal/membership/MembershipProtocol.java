@@ -11,6 +11,9 @@ public interface MembershipProtocol {
     /** Applies the Raft node settings that this protocol requires. */
     void configure(NodeConfig.Builder config);
 
+    /** Returns whether this member has bootstrapped the group, alone or with others, rather than joined it. */
+    boolean isFounder();
+
     /** Returns a warning that explains why this member's promotion is pending, or an empty list if none is pending. */
     List<String> warnings();
 

@@ -8,6 +8,7 @@ import dev.coracle.internal.checkpoint.DiskStateMachineLifecycle;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.CodecSchemaFile;
 import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.directory.InitialSnapshotMarkerFile;
 import dev.coracle.internal.directory.VerifiedLogRangeFile;
 import dev.coracle.internal.effects.state.ChecksumVerificationProgressFile;
 import dev.coracle.internal.local.GroupStorage;
@@ -103,6 +104,16 @@ record RootGroupStorage(
     @Override
     public @Nullable SkippedEntryMarkerFiles skipFiles() {
         return settings.inMemory ? null : new SkippedEntryMarkerFiles(world.disk(), directory.path());
+    }
+
+    @Override
+    public @Nullable InitialSnapshotMarkerFile initialSnapshotMarker() {
+        return settings.inMemory ? null : new InitialSnapshotMarkerFile(world.disk(), directory.path());
+    }
+
+    @Override
+    public boolean lacksKind() {
+        return directory.member().kind().isEmpty();
     }
 
     @Override

@@ -106,6 +106,11 @@ public final class RaftifyMembershipProtocol implements RootGroupMembershipProto
     }
 
     @Override
+    public boolean isFounder() {
+        return directory.member().isFirstMember();
+    }
+
+    @Override
     public void configure(NodeConfig.Builder config) {
         ClusterIdentityFile file = directory.member();
         // Disable checkQuorum, which is also raftify's default. With checkQuorum, a member ignores vote requests while

@@ -79,6 +79,11 @@ public final class SkippedLogEntryTracker {
         return true;
     }
 
+    /** Returns whether a command has been skipped since startup. */
+    public boolean hasSkipped() {
+        return !skipped.isEmpty();
+    }
+
     /**
      * Prepares log entries to be sent to another member or written to a backup.
      *

@@ -62,20 +62,23 @@ class DiskStateMachineLifecycleTest {
     private final Map<String, String> addresses = new HashMap<>();
     private final List<Raft<?, ?, ?>> started = new ArrayList<>();
 
-    /** Keeps the snapshots of {@link Journal}. */
-    private static final class MovingJournal extends FileJournal {
-        @Override
-        public PinnedState snapshot() {
-            Journal old = new Journal();
-            lines.forEach(old::apply);
-            return old.snapshot();
-        }
-
+    /** Reads the snapshots of {@link Journal}. */
+    private static class RestoringJournal extends FileJournal {
         @Override
         public void restore(InputStream in) throws IOException {
             Journal old = new Journal();
             old.restore(in);
             lines.addAll(old.lines());
+        }
+    }
+
+    /** Reads and writes the snapshots of {@link Journal}. */
+    private static final class MovingJournal extends RestoringJournal {
+        @Override
+        public PinnedState snapshot() {
+            Journal old = new Journal();
+            lines.forEach(old::apply);
+            return old.snapshot();
         }
     }
 
@@ -559,7 +562,7 @@ class DiskStateMachineLifecycleTest {
         awaitVoters(b, 2);
         a.propose("one").join();
         a.close();
-        var moved = start("a", new FileJournal());
+        var moved = start("a", new RestoringJournal());
         moved.propose("two").join();
 
         String reason =
@@ -573,7 +576,7 @@ class DiskStateMachineLifecycleTest {
         // Nor while it cannot know: the replayed log makes a snapshot due.
         moved.close();
         b.close();
-        var alone = builder("a", new FileJournal()).snapshotEntries(1).start();
+        var alone = builder("a", new RestoringJournal()).snapshotEntries(1).start();
         started.add(alone);
         assertThatThrownBy(() -> alone.snapshot().join()).hasMessageContaining("too few voters have confirmed");
         var last = start("b", new Journal());
@@ -581,7 +584,7 @@ class DiskStateMachineLifecycleTest {
         assertThat(root.resolve("a/checkpoints")).doesNotExist();
 
         last.close();
-        start("b", new FileJournal());
+        start("b", new RestoringJournal());
         Await.until(
                 "the switch", () -> Internals.engine(alone).replica().required().onDisk());
         alone.snapshot().join();

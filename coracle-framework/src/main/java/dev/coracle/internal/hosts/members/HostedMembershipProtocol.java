@@ -84,6 +84,12 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
                         new DivergenceDetector(replica.hash(), node::id, replica::membership, replica.log()).sparse());
     }
 
+    @Override
+    public boolean isFounder() {
+        ReplicaMetadata own = group.replicaOn(ReplicaMetadata.hostOf(node.id()));
+        return group.firstMembers().contains(node.id()) || (own != null && group.seedOf(own) != null);
+    }
+
     /**
      * Starts the protocol. Called once the Raft node is running. If this replica is an initial member and the group's
      * preferred leader, it begins to campaign.

@@ -12,6 +12,7 @@ import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
 import dev.coracle.internal.checkpoint.DiskStateMachineLifecycle;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.GroupTypeSchemaFiles;
+import dev.coracle.internal.directory.InitialSnapshotMarkerFile;
 import dev.coracle.internal.directory.VerifiedLogRangeFile;
 import dev.coracle.internal.local.MemberStores;
 import dev.coracle.internal.state.SkippedEntryMarkerFiles;
@@ -174,6 +175,10 @@ public final class HostWideReplicaStorage {
 
     ReplicaLoadingMarkerFile loadingMark(long key) {
         return new ReplicaLoadingMarkerFile(disk, storage.directoryOf(key));
+    }
+
+    InitialSnapshotMarkerFile initialSnapshotMarker(long key) {
+        return new InitialSnapshotMarkerFile(disk, storage.directoryOf(key));
     }
 
     SkippedEntryMarkerFiles skipFiles(long key) {

@@ -5,6 +5,7 @@ import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.checkpoint.DiskStateMachineLifecycle;
+import dev.coracle.internal.directory.InitialSnapshotMarkerFile;
 import dev.coracle.internal.effects.state.ChecksumVerificationProgressFile;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.MemberStores;
@@ -51,6 +52,11 @@ final class ReplicaStorage implements GroupStorage {
     @Override
     public SkippedEntryMarkerFiles skipFiles() {
         return host.skipFiles(replica.key());
+    }
+
+    @Override
+    public InitialSnapshotMarkerFile initialSnapshotMarker() {
+        return host.initialSnapshotMarker(replica.key());
     }
 
     /**

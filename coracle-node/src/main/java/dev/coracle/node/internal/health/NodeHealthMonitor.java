@@ -7,6 +7,7 @@ import dev.coracle.node.internal.base.NodeLogging;
 import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.node.internal.storage.OutstandingWrites;
 import dev.coracle.node.text.Phrase;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,6 +46,7 @@ public final class NodeHealthMonitor {
     private final ApplyTaskQueue applier;
     private final StateMachineCallMonitor activity;
     private final Supplier<@Nullable String> snapshotFault;
+    private final BooleanSupplier awaitsFirstSnapshot;
     private final ApplyBacklogEstimator backlog;
 
     private long seenSteps;
@@ -61,7 +63,8 @@ public final class NodeHealthMonitor {
             OutstandingWrites writes,
             ApplyTaskQueue applier,
             StateMachineCallMonitor activity,
-            Supplier<@Nullable String> snapshotFault) {
+            Supplier<@Nullable String> snapshotFault,
+            BooleanSupplier awaitsFirstSnapshot) {
         this.name = settings.logPrefix + "node " + Long.toUnsignedString(settings.id);
         this.electionTicks = settings.electionTicks;
         this.store = store;
@@ -69,6 +72,7 @@ public final class NodeHealthMonitor {
         this.applier = applier;
         this.activity = activity;
         this.snapshotFault = snapshotFault;
+        this.awaitsFirstSnapshot = awaitsFirstSnapshot;
         this.backlog = new ApplyBacklogEstimator(electionTicks, activity);
     }
 
@@ -77,7 +81,8 @@ public final class NodeHealthMonitor {
         fullTicks = store.hasSpace() ? 0 : fullTicks + 1;
         boolean hung = applierHangs();
         long steps = activity.steps();
-        stalledTicks = applier.isBusy() && steps == seenSteps ? stalledTicks + 1 : 0;
+        boolean stalls = applier.isBusy() ? steps == seenSteps : awaitsFirstSnapshot.getAsBoolean();
+        stalledTicks = stalls ? stalledTicks + 1 : 0;
         seenSteps = steps;
         boolean stalled = 2 * stalledTicks > HANG_TIMEOUTS * electionTicks;
         recoveryTicksLeft = stalled ? RECOVERY_TIMEOUTS * electionTicks : Math.max(0, recoveryTicksLeft - 1);
@@ -101,7 +106,10 @@ public final class NodeHealthMonitor {
     }
 
     private String applierText() {
-        return "its state machine" + Phrase.HANGS.words() + "it has been " + activity.describe() + " for "
+        String work = awaitsFirstSnapshot.getAsBoolean() && !applier.isBusy()
+                ? "writing its first snapshot"
+                : activity.describe();
+        return "its state machine" + Phrase.HANGS.words() + "it has been " + work + " for "
                 + stalledTicks / electionTicks + " election timeouts";
     }
 

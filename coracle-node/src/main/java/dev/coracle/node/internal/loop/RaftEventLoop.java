@@ -36,6 +36,7 @@ import dev.coracle.node.internal.read.ReadQuorumSelector;
 import dev.coracle.node.internal.request.InFlightRequestTracker;
 import dev.coracle.node.internal.request.NodeRequest;
 import dev.coracle.node.internal.request.RequestQueue;
+import dev.coracle.node.internal.snapshot.FirstSnapshotBarrier;
 import dev.coracle.node.internal.snapshot.LogCompactor;
 import dev.coracle.node.internal.snapshot.LogSizeLimits;
 import dev.coracle.node.internal.snapshot.SnapshotCleanup;
@@ -133,6 +134,7 @@ public final class RaftEventLoop extends AbstractNodeWorker {
     private final RaftMessageSender outbox;
     private final ReadQuorumSelector readQuorum;
     private final SnapshotCoordinator snapshots;
+    private final FirstSnapshotBarrier firstSnapshot;
     private final LogSizeLimits logLimits;
     private final LogCompactor compaction;
     private final BatchingDelay batchingDelay;
@@ -195,7 +197,8 @@ public final class RaftEventLoop extends AbstractNodeWorker {
         ticks = new RaftTickClock(settings);
         openRequests = new InFlightRequestTracker(settings, nodeState, requestQueue);
         writes = new OutstandingWrites(settings, hardState, log.storedCommit(), channels, ticks);
-        var committed = new CommittedEntryQueue(writes, settings.durableCommits);
+        firstSnapshot = new FirstSnapshotBarrier(settings, log, activity, ticks);
+        var committed = new CommittedEntryQueue(writes, settings.durableCommits, firstSnapshot::admit);
         unwritten = new UnwrittenBytesTracker(quotas, writes);
         uncommitted = new UncommittedBytesTracker(quotas.uncommitted, log, writes);
         applier = new ApplyTaskQueue(channels);
@@ -205,7 +208,7 @@ public final class RaftEventLoop extends AbstractNodeWorker {
         voteGuard = new LeaderLeaseVoteGuard(settings, core, lease, ticks, hardState.isEmpty());
         reads = new LinearizableReads(settings, core, nodeState, ticks, lease, applier, random);
 
-        health = new NodeHealthMonitor(settings, store, writes, applier, activity, stateMachine::snapshotFault);
+        health = new NodeHealthMonitor(settings, store, writes, applier, activity, stateMachine::snapshotFault, firstSnapshot::isHolding);
         commitStalls = new CommitStallDetector(settings, core, nodeState, log);
         peers = new PeerMonitor(settings, nodeState);
         readiness = new NodeReadinessCheck(settings, nodeState, ticks, log, health);
@@ -236,7 +239,8 @@ public final class RaftEventLoop extends AbstractNodeWorker {
                 commitStalls,
                 schedule,
                 cleanup,
-                compaction);
+                compaction,
+                firstSnapshot);
 
         proposals = new PendingProposals(openRequests::failLost);
         var proposer = new ProposalAppender(settings, core, store, openRequests, proposals, unwritten, uncommitted);
@@ -378,6 +382,10 @@ public final class RaftEventLoop extends AbstractNodeWorker {
         boolean overloaded = threadIsOverloaded.getAsBoolean();
         int work = takeWritten(nowNanos) + takeApplied(nowNanos);
         int rareWork = snapshots.takeResult();
+        if (firstSnapshot.isHolding()) {
+            commits.releaseCommitted(nowNanos);
+            reads.queueReached();
+        }
         if (room) {
             work += tick(nowNanos, overloaded)
                     + takeFetched()

@@ -96,7 +96,8 @@ public final class CommitHandler {
 
     /**
      * Passes the waiting committed entries on to the state machine's queue. A configuration change, and all entries
-     * after it, keep waiting until the commit index stored on disk has reached that change.
+     * after it, keep waiting until the commit index stored on disk has reached that change. Entries may also wait for
+     * the node's first snapshot.
      */
     public void releaseCommitted(long nowNanos) {
         Message.StorageApply next = committed.poll();

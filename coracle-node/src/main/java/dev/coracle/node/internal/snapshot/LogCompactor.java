@@ -93,6 +93,10 @@ public final class LogCompactor {
     private long firstForCatchUp() {
         long end = log.snapshotMetadata().index() + 1;
         long low = Math.max(log.firstIndex(), end - settings.catchUpEntries);
+        if (settings.firstSnapshot != null && end > 1) {
+            // Drop entry 1, so that a new member is sent a snapshot instead of replaying the log into its own state.
+            low = Math.max(low, 2);
+        }
         return low >= end ? low : store.lowestWithin(settings.group, low, end, logLimits.beforeSnapshot());
     }
 

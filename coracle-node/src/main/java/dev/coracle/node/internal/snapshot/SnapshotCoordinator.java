@@ -44,6 +44,7 @@ public final class SnapshotCoordinator {
     private final SnapshotSchedule schedule;
     private final SnapshotCleanup cleanup;
     private final LogCompactor compaction;
+    private final FirstSnapshotBarrier firstSnapshot;
 
     /** The number of tasks submitted to the snapshot writer whose results have not been collected. */
     private int outstanding;
@@ -63,7 +64,8 @@ public final class SnapshotCoordinator {
             CommitStallDetector commitStalls,
             SnapshotSchedule schedule,
             SnapshotCleanup cleanup,
-            LogCompactor compaction) {
+            LogCompactor compaction,
+            FirstSnapshotBarrier firstSnapshot) {
         this.group = settings.group;
         this.core = core;
         this.log = log;
@@ -79,6 +81,7 @@ public final class SnapshotCoordinator {
         this.schedule = schedule;
         this.cleanup = cleanup;
         this.compaction = compaction;
+        this.firstSnapshot = firstSnapshot;
     }
 
     /** Handles one result of the snapshot writer, if there is one, and returns the number of results handled. */
@@ -120,6 +123,7 @@ public final class SnapshotCoordinator {
     private void onSnapshotWritten(SnapshotWriterTask.Written written) {
         SnapshotMetadata snapshot = written.snapshot();
         if (written.failure() != null) {
+            firstSnapshot.onSnapshotFailed();
             endSnapshot("it could not be written: " + written.failure(), snapshot);
         } else if (snapshot.index() == schedule.newest().index()) {
             // This snapshot replaces one with the same index, so the log already has its metadata.
@@ -214,9 +218,10 @@ public final class SnapshotCoordinator {
 
     private void beginSnapshot(long nowNanos) {
         long index = applier.lastIndex();
-        boolean requested = schedule.isRequested(index);
-        boolean due = schedule.isDue(nowNanos) || requested;
         SnapshotMetadata newest = schedule.newest();
+        boolean requested = schedule.isRequested(index);
+        boolean first = newest.index() == 0 && !schedule.isUnderWay() && firstSnapshot.isDue();
+        boolean due = schedule.isDue(nowNanos) || requested || first;
         if (index < newest.index()) {
             // A snapshot from the leader is being recorded in the log, so no local snapshot is needed.
             return;

@@ -6,6 +6,7 @@ import dev.coracle.raft.EntryType;
 import dev.coracle.raft.Message;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +23,11 @@ public final class CommittedEntryQueue {
     /** Whether all entries, not only configuration changes, wait until their commit index is on disk. */
     private final boolean allWait;
 
-    public CommittedEntryQueue(OutstandingWrites writes, boolean allWait) {
+    /** Returns how many entries of a batch may be applied now. The others wait. */
+    private final ToIntFunction<List<Entry>> admission;
+
+    public CommittedEntryQueue(OutstandingWrites writes, boolean allWait, ToIntFunction<List<Entry>> admission) {
+        this.admission = admission;
         this.writes = writes;
         this.allWait = allWait;
     }
@@ -38,7 +43,22 @@ public final class CommittedEntryQueue {
     /** Removes and returns the next batch of entries that may be applied, or null if there is none. */
     public Message.@Nullable StorageApply poll() {
         Message.StorageApply next = waiting.peekFirst();
-        return next == null || neededCommit(next) > writes.durableCommit() ? null : waiting.removeFirst();
+        if (next == null || neededCommit(next) > writes.durableCommit()) {
+            return null;
+        }
+        List<Entry> entries = next.entries();
+        int admitted = admission.applyAsInt(entries);
+        if (admitted == 0) {
+            return null;
+        }
+        waiting.removeFirst();
+        if (admitted == entries.size()) {
+            return next;
+        }
+        // The responses confirm the whole batch, so they stay with its last part.
+        waiting.addFirst(
+                new Message.StorageApply(next.from(), entries.subList(admitted, entries.size()), next.responses()));
+        return new Message.StorageApply(next.from(), entries.subList(0, admitted), List.of());
     }
 
     /**

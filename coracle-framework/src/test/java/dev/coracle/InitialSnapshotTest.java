@@ -1,0 +1,232 @@
+package dev.coracle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.coracle.effects.ActiveStateMachine;
+import dev.coracle.effects.Effects;
+import dev.coracle.testsupport.Await;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A member never replays commands into a state that has outlived its process. */
+@Timeout(60)
+@Tag("slow")
+class InitialSnapshotTest {
+    /** Keeps a sum outside the instance, and records the calls that it receives. */
+    private static class Sum implements StateMachine<Long, Long> {
+        final List<String> calls = new CopyOnWriteArrayList<>();
+        final AtomicLong external;
+        volatile boolean failsSnapshots;
+        volatile CompletableFuture<Boolean> mayWrite = CompletableFuture.completedFuture(true);
+
+        Sum(AtomicLong external) {
+            this.external = external;
+        }
+
+        long value() {
+            return external.get();
+        }
+
+        @Override
+        public Long apply(Long number) {
+            calls.add("apply");
+            return external.addAndGet(number);
+        }
+
+        @Override
+        public PinnedState snapshot() {
+            if (failsSnapshots) {
+                throw new UnsupportedOperationException("no snapshots");
+            }
+            calls.add("snapshot");
+            long sum = value();
+            return out -> {
+                mayWrite.join();
+                new DataOutputStream(out).writeLong(sum);
+            };
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            calls.add("restore");
+            external.set(new DataInputStream(in).readLong());
+        }
+    }
+
+    private static final class ActiveSum extends Sum implements ActiveStateMachine<Long, Long> {
+        ActiveSum(AtomicLong external) {
+            super(external);
+        }
+
+        @Override
+        public Long apply(Long number, Effects<Long> effects) {
+            return apply(number);
+        }
+
+        @Override
+        public Long apply(Long number, EntryInfo entry) {
+            return apply(number);
+        }
+    }
+
+    private final AtomicLong external = new AtomicLong();
+
+    @TempDir
+    Path root;
+
+    private RaftBuilder<Long, Long, Sum> builder(String name, Sum machine) {
+        return Raft.builder(machine, Codec.int64(), Codec.int64())
+                .raftAddress("127.0.0.1:0")
+                .segmentBytes(64 << 10)
+                .tickInterval(Duration.ofMillis(20))
+                .requestTimeout(Cluster.PATIENCE)
+                .dataDirectory(root.resolve(name));
+    }
+
+    private static Sum failing(AtomicLong external) {
+        Sum machine = new Sum(external);
+        machine.failsSnapshots = true;
+        return machine;
+    }
+
+    private void assertRestartHas(long sum) throws Exception {
+        Sum machine = new Sum(external);
+        try (var raft = builder("a", machine).start()) {
+            assertThat(raft.read(Sum::value).join()).isEqualTo(sum);
+        }
+        assertThat(machine.calls).startsWith("restore").doesNotContain("snapshot");
+    }
+
+    @Test
+    void aRestartRestoresBeforeItReplays() throws Exception {
+        Sum machine = new Sum(external);
+        try (var raft = builder("a", machine).start()) {
+            raft.propose(10L).join();
+        }
+        assertThat(machine.calls).containsExactly("snapshot", "apply");
+        assertRestartHas(10);
+    }
+
+    @Test
+    void aSlowSnapshotDelaysTheFirstCommandButNotTheStart() throws Exception {
+        Sum machine = new Sum(external);
+        machine.mayWrite = new CompletableFuture<>();
+        try (var raft = builder("a", machine).start()) {
+            CompletableFuture<Long> first = raft.propose(10L);
+            Await.until("the warning", () -> raft.status().warnings().toString().contains("its first snapshot"));
+            assertThat(machine.calls).containsExactly("snapshot");
+            machine.mayWrite.complete(true);
+            assertThat(first.join()).isEqualTo(10);
+        }
+    }
+
+    @Test
+    void aJoinerDiscardsItsOwnState() throws Exception {
+        try (var leader = builder("a", new Sum(external)).start()) {
+            Sum used = new Sum(new AtomicLong(999));
+            try (var joiner = builder("b", used).join(leader.raftAddress()).start()) {
+                leader.propose(10L).join();
+                assertThat(joiner.read(Sum::value).join()).isEqualTo(10);
+                joiner.leave().join();
+            }
+            assertThat(used.calls).containsExactly("restore", "apply");
+            try (var again = builder("c", used).join(leader.raftAddress()).start()) {
+                assertThat(again.read(Sum::value).join()).isEqualTo(10);
+            }
+        }
+    }
+
+    @Test
+    void aJoinerReplaysTheLogOfALeaderWithoutASnapshotAndThenTakesOne() throws Exception {
+        try (var leader = builder("b", failing(new AtomicLong())).start()) {
+            Sum machine = new Sum(external);
+            try (var joiner =
+                    builder("a", machine).learner(true).join(leader.raftAddress()).start()) {
+                leader.propose(10L).join();
+                leader.propose(5L).join();
+                assertThat(joiner.read(Sum::value).join()).isEqualTo(15);
+            }
+            assertThat(machine.calls).containsExactly("apply", "snapshot", "apply");
+            assertRestartHas(15);
+
+            assertThatThrownBy(() -> builder("c", machine)
+                            .learner(true)
+                            .join(leader.raftAddress())
+                            .start())
+                    .hasMessageContaining("create a new instance");
+        }
+    }
+
+    @Test
+    void aFailedSnapshotStopsNothingAndIsRetried() throws Exception {
+        Sum machine = failing(external);
+        try (var raft = builder("a", machine).start()) {
+            assertThat(raft.propose(10L).join()).isEqualTo(10);
+            assertThat(raft.status().warnings()).anyMatch(warning -> warning.contains("no snapshots"));
+            machine.failsSnapshots = false;
+            Await.until("a snapshot", () -> raft.status().firstIndex() > 1);
+        }
+        assertRestartHas(10);
+    }
+
+    @Test
+    void anExistingDirectoryIsReplayedAndThenTakesASnapshot() throws Exception {
+        writeDirectoryOfEarlierRelease();
+        Sum machine = new Sum(external);
+        try (var raft = builder("a", machine).start()) {
+            assertThat(raft.propose(1L).join()).isEqualTo(16);
+        }
+        assertThat(machine.calls).containsExactly("apply", "apply", "snapshot", "apply");
+        assertRestartHas(16);
+    }
+
+    @Test
+    void aWronglySkippedEntryIsNotSavedInTheFirstSnapshot() throws Exception {
+        String entry = writeDirectoryOfEarlierRelease();
+        try (var raft = builder("a", new Sum(new AtomicLong())).skipEntry(entry).start()) {
+            assertThat(raft.propose(1L).join()).isEqualTo(11);
+        }
+        try (var raft = builder("a", new Sum(new AtomicLong())).start()) {
+            assertThat(raft.read(Sum::value).join()).isEqualTo(16);
+        }
+    }
+
+    @Test
+    void theInitialSnapshotDoesNotRuleOutEffects() throws Exception {
+        try (var raft = builder("a", new Sum(external)).start()) {
+            Await.until("a snapshot", () -> raft.status().firstIndex() > 1);
+        }
+        try (var raft = builder("a", new ActiveSum(external)).start()) {
+            assertThat(raft.propose(1L).join()).isEqualTo(1);
+        }
+    }
+
+    /** Logs the commands 10 and 5 without a snapshot, and returns the ID of the second one's entry. */
+    private String writeDirectoryOfEarlierRelease() throws Exception {
+        String entry;
+        try (var raft = builder("a", failing(new AtomicLong())).start()) {
+            raft.propose(10L).join();
+            raft.propose(5L).join();
+            entry = Long.toHexString(Internals.engine(raft).context().identity().clusterId()) + ":"
+                    + raft.status().lastIndex();
+            // The next entry carries the commit index to the disk.
+            raft.openSession().join();
+        }
+        Files.delete(root.resolve("a/initial-snapshot"));
+        return entry;
+    }
+}
