@@ -7,11 +7,15 @@ import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.RaftException;
 import dev.coracle.StateMachine;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -25,8 +29,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
  * A JUnit extension that runs a three-member cluster with the test's state machine. The members run in the test's JVM,
- * keep their data in memory, and listen on free loopback ports. Members with a {@link DiskStateMachine} use temporary
- * directories instead, which are deleted afterward.
+ * keep their data in memory, and listen on free loopback ports. Members with a {@link DiskStateMachine} or
+ * {@linkplain #withFiles with files} use temporary directories instead, which are deleted afterward.
  *
  * <pre>{@code
  * class CounterTest {
@@ -65,7 +69,14 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
     /** A request timeout that is long enough for a heavily loaded machine. */
     static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
 
-    private final Supplier<? extends S> machines;
+    /** A running or stopped member's data directory, and its state machine with the directory of its files. */
+    private record MemberFiles(Path data, Path state, StateMachine<?, ?> machine) {}
+
+    /** Creates a state machine. The argument is the directory for its files. */
+    private final Function<Path, ? extends S> machines;
+
+    private final boolean keepsFiles;
+    private final Map<Long, MemberFiles> kept = new ConcurrentHashMap<>();
     private final Codec<C> commands;
     private final Codec<R> results;
     private final List<Raft<C, R, S>> members = new CopyOnWriteArrayList<>();
@@ -76,8 +87,10 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
     /** The number of running test classes and methods that use the cluster. The cluster runs while this is positive. */
     private int users;
 
-    private RaftClusterExtension(Supplier<? extends S> machines, Codec<C> commands, Codec<R> results) {
-        this.machines = Objects.requireNonNull(machines, "machines");
+    private RaftClusterExtension(
+            Function<Path, ? extends S> machines, boolean keepsFiles, Codec<C> commands, Codec<R> results) {
+        this.machines = machines;
+        this.keepsFiles = keepsFiles;
         this.commands = Objects.requireNonNull(commands, "commands");
         this.results = Objects.requireNonNull(results, "results");
     }
@@ -90,7 +103,22 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
      */
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> RaftClusterExtension<C, R, S> of(
             Supplier<? extends S> machines, Codec<C> commands, Codec<R> results) {
-        return new RaftClusterExtension<>(machines, commands, results);
+        Objects.requireNonNull(machines, "machines");
+        return new RaftClusterExtension<>(directory -> machines.get(), false, commands, results);
+    }
+
+    /**
+     * Creates an extension for a state machine that keeps its state in files, such as an SQLite database. Each member
+     * has a data directory, and a second directory for its state machine. Both keep their contents when the member
+     * stops, and {@link #startAgain} restarts the member with them. A member takes no snapshot when it stops, so it
+     * recovers as it would after a crash.
+     *
+     * @param machines creates a state machine in the given directory, each time that a member starts. If the state
+     *     machine is {@link AutoCloseable}, {@link #stop} closes it
+     */
+    public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> RaftClusterExtension<C, R, S> withFiles(
+            Function<Path, ? extends S> machines, Codec<C> commands, Codec<R> results) {
+        return new RaftClusterExtension<>(Objects.requireNonNull(machines, "machines"), true, commands, results);
     }
 
     /**
@@ -146,24 +174,42 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
 
     /** Stops the given member, and blocks until it is down. A leader transfers its leadership first. */
     public void stop(Raft<C, R, S> member) {
-        members.remove(member);
+        MemberFiles own = members.remove(member) ? kept.get(member.id()) : null;
         member.close();
+        if (own != null) {
+            close(own.machine);
+        }
+    }
+
+    private static void close(StateMachine<?, ?> machine) {
+        if (machine instanceof AutoCloseable open && !(machine instanceof DiskStateMachine)) {
+            try {
+                open.close();
+            } catch (Exception e) {
+                throw new IllegalStateException("closing the state machine failed", e);
+            }
+        }
     }
 
     /**
      * Starts a new member to replace a stopped one. A stopped member has lost all its data, so the replacement has a
      * new ID and receives the state from the others. A majority of the members must be running.
      *
+     * <p>A member {@linkplain #withFiles with files} is restarted instead, with its ID, address and directories.
+     *
      * @param stopped the member to replace
      * @return the new member
      * @throws IllegalArgumentException if {@code stopped} is still running
      */
     public Raft<C, R, S> startAgain(Raft<C, R, S> stopped) throws Exception {
-        if (members.contains(stopped)) {
+        if (members.stream().anyMatch(member -> member.id() == stopped.id())) {
             throw new IllegalArgumentException("member " + Long.toUnsignedString(stopped.id())
                     + " is still running: stop it before another one takes its place");
         }
-        return start(builder -> builder.join(any().raftAddress()).replaces(stopped.id()));
+        MemberFiles own = kept.get(stopped.id());
+        return own == null
+                ? start(builder -> builder.join(any().raftAddress()).replaces(stopped.id()))
+                : start(own.data, own.state, builder -> builder.raftAddress(stopped.raftAddress()));
     }
 
     /**
@@ -201,7 +247,21 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
      * @throws IllegalArgumentException if no command changes the state
      */
     public void assertSnapshots(Function<? super S, ?> state, List<? extends C> script) {
-        new SnapshotRoundTripCheck<C, R, S>(machines, commands, state, script).run();
+        List<S> created = new ArrayList<>();
+        try (TemporaryDirectory scratch = new TemporaryDirectory()) {
+            Supplier<S> fresh = () -> {
+                S machine = machines.apply(scratch.newDirectory());
+                created.add(machine);
+                return machine;
+            };
+            try {
+                new SnapshotRoundTripCheck<C, R, S>(fresh, commands, state, script).run();
+            } finally {
+                if (keepsFiles) {
+                    created.forEach(RaftClusterExtension::close);
+                }
+            }
+        }
     }
 
     /** Waits until the member has applied all acknowledged commands, by running a linearizable read on it. */
@@ -214,13 +274,17 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
     }
 
     private Raft<C, R, S> start(Consumer<RaftBuilder<C, R, S>> mode) throws Exception {
-        S machine = machines.get();
+        return start(files.newName(), files.newDirectory(), mode);
+    }
+
+    private Raft<C, R, S> start(Path data, Path state, Consumer<RaftBuilder<C, R, S>> mode) throws Exception {
+        S machine = machines.apply(state);
         RaftBuilder<C, R, S> builder = Raft.builder(machine, commands, results)
                 .raftAddress("127.0.0.1:0")
                 .tickInterval(TICK_INTERVAL)
                 .requestTimeout(REQUEST_TIMEOUT);
-        if (machine instanceof DiskStateMachine) {
-            builder.dataDirectory(files.newName()).segmentBytes(SEGMENT_BYTES);
+        if (keepsFiles || machine instanceof DiskStateMachine) {
+            builder.dataDirectory(data).segmentBytes(SEGMENT_BYTES);
         } else {
             builder.inMemory();
         }
@@ -228,6 +292,9 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
         settings.accept(builder);
         Raft<C, R, S> started = builder.start(calendar.newWorld());
         members.add(started);
+        if (keepsFiles) {
+            kept.put(started.id(), new MemberFiles(data, state, machine));
+        }
         return started;
     }
 
@@ -243,6 +310,7 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
     private synchronized void end() {
         if (--users == 0) {
             members.forEach(this::stop);
+            kept.clear();
             files.close();
         }
     }

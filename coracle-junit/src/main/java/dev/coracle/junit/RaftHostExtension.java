@@ -10,6 +10,7 @@ import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.StateMachine;
 import dev.coracle.node.text.Phrase;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +59,7 @@ public final class RaftHostExtension
     private final AdjustableWallClock calendar = new AdjustableWallClock();
     private final Map<Long, Path> directories = new ConcurrentHashMap<>();
     private final TemporaryDirectory files = new TemporaryDirectory();
-    private volatile Consumer<RaftHostBuilder> settings;
+    private volatile BiConsumer<RaftHostBuilder, Path> settings;
 
     /**
      * The number of test classes and test methods that are currently using this extension. The hosts run while this
@@ -65,7 +67,7 @@ public final class RaftHostExtension
      */
     private int users;
 
-    private RaftHostExtension(Consumer<RaftHostBuilder> settings) {
+    private RaftHostExtension(BiConsumer<RaftHostBuilder, Path> settings) {
         this.settings = settings;
     }
 
@@ -76,6 +78,17 @@ public final class RaftHostExtension
      * @param groups declares the groups on each host's builder, and may change other settings
      */
     public static RaftHostExtension of(Consumer<? super RaftHostBuilder> groups) {
+        Objects.requireNonNull(groups, "groups");
+        return new RaftHostExtension((builder, directory) -> groups.accept(builder));
+    }
+
+    /**
+     * Creates an extension like {@link #of}, for state machines that keep their state in files. Each host has a
+     * directory for those files, which keeps its contents when the host stops and {@linkplain #startAgain starts again}.
+     *
+     * @param groups declares the groups on each host's builder, and receives that host's directory
+     */
+    public static RaftHostExtension withFiles(BiConsumer<? super RaftHostBuilder, Path> groups) {
         return new RaftHostExtension(Objects.requireNonNull(groups, "groups")::accept);
     }
 
@@ -85,7 +98,7 @@ public final class RaftHostExtension
      * @return this extension
      */
     public synchronized RaftHostExtension with(Consumer<? super RaftHostBuilder> more) {
-        settings = settings.andThen(more);
+        settings = settings.andThen((builder, directory) -> more.accept(builder));
         return this;
     }
 
@@ -230,7 +243,8 @@ public final class RaftHostExtension
                 .segmentBytes(RaftClusterExtension.SEGMENT_BYTES)
                 .tickInterval(RaftClusterExtension.TICK_INTERVAL)
                 .requestTimeout(RaftClusterExtension.REQUEST_TIMEOUT);
-        mode.andThen(settings).accept(builder);
+        mode.accept(builder);
+        settings.accept(builder, Files.createDirectories(Path.of(directory + "-state")));
         RaftHost started = builder.start(calendar.newWorld());
         hosts.add(started);
         directories.put(started.id(), directory);

@@ -21,6 +21,15 @@ final class TemporaryDirectory implements AutoCloseable {
         return root.resolve(String.valueOf(names++));
     }
 
+    /** Creates an empty directory inside this directory. */
+    Path newDirectory() {
+        try {
+            return Files.createDirectory(newName());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     @Override
     public synchronized void close() {
         if (root == null) {

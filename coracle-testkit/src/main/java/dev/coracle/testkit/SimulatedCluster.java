@@ -11,11 +11,13 @@ import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.check.StateMachineChecker;
 import dev.coracle.testkit.internal.cluster.SingleGroupCluster;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -65,12 +67,40 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
                 new SimulationEnvironment(seed), commands, results, host -> machines.get(), settings));
     }
 
+    /**
+     * Creates a cluster that has no hosts yet, for a state machine that keeps its state in files, as described for
+     * {@link FileWorkload#newMachine(Path)}. Call {@link #close} to delete the files.
+     *
+     * @param machines creates a state machine each time that a member starts, in a directory that keeps its contents
+     *     across that host's crashes
+     * @param settings changes the configuration of each member; durations in it are simulated time
+     */
+    public static <C, R extends @Nullable Object> SimulatedCluster<C, R> withFiles(
+            long seed,
+            Function<Path, ? extends StateMachine<C, R>> machines,
+            Codec<C> commands,
+            Codec<R> results,
+            UnaryOperator<RaftBuilder<C, R, ? extends StateMachine<C, R>>> settings) {
+        return new SimulatedCluster<>(new SimulationEnvironment(seed), commands, results, machines, settings);
+    }
+
+    private SimulatedCluster(
+            SimulationEnvironment processes,
+            Codec<C> commands,
+            Codec<R> results,
+            Function<Path, ? extends StateMachine<C, R>> machines,
+            UnaryOperator<RaftBuilder<C, R, ? extends StateMachine<C, R>>> settings) {
+        this.processes = processes;
+        cluster = new SingleGroupCluster<>(
+                processes, commands, results, host -> internals().realFiles().inKeptDirectory(host, machines), settings);
+    }
+
     SimulatedCluster(SingleGroupCluster<C, R> cluster) {
         this.cluster = cluster;
         this.processes = cluster.processes();
     }
 
-    /** Returns the internal cluster to which this class delegates. Only the testkit's own tests use it. */
+    /** Returns the internal cluster to which this class delegates. It is not part of the API. */
     SingleGroupCluster<C, R> internals() {
         return cluster;
     }

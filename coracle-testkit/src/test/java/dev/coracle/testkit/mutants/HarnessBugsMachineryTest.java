@@ -39,6 +39,7 @@ class HarnessBugsMachineryTest {
                 HarnessBugs.ELUSIVE,
                 StoreBugs.ALL,
                 CheckpointBugs.ALL,
+                FileStateBugs.ALL,
                 PodBugs.ALL,
                 LostMemberBugs.ALL,
                 LeadershipBugs.ALL,

@@ -108,6 +108,9 @@ final class HarnessHunt {
         if (LeadershipBugs.ALL.contains(mutant)) {
             return "leadership";
         }
+        if (FileStateBugs.ALL.contains(mutant)) {
+            return "files";
+        }
         if (BankBugs.ALL.contains(mutant)) {
             return "bank";
         }

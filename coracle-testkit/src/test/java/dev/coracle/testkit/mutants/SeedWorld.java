@@ -1,5 +1,6 @@
 package dev.coracle.testkit.mutants;
 
+import dev.coracle.testkit.FirstStartScenario;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.LeadershipSimulation;
 import dev.coracle.testkit.LostMemberSimulation;
@@ -21,6 +22,10 @@ public final class SeedWorld {
             }
             if (kind.equals("leadership")) {
                 LeadershipSimulation.run(seed);
+                return "";
+            }
+            if (kind.equals("files")) {
+                FirstStartScenario.run(seed);
                 return "";
             }
             Simulation<?, ?, ?> simulation = switch (kind) {

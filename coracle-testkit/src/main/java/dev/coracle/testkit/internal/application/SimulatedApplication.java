@@ -15,6 +15,7 @@ import dev.coracle.effects.ActiveStateMachine;
 import dev.coracle.effects.Effects;
 import dev.coracle.raft.Check;
 import dev.coracle.testkit.Fault;
+import dev.coracle.testkit.FileWorkload;
 import dev.coracle.testkit.Workload;
 import dev.coracle.testkit.internal.base.RequestIdEnvelope;
 import dev.coracle.testkit.internal.base.SimulatedBugError;
@@ -115,8 +116,10 @@ public final class SimulatedApplication<C, R extends @Nullable Object, S extends
      *
      * @param adapter lets the caller put a wrapper around the workload's state machine
      */
-    public Machine newMachine(SimulatedMachine host, UnaryOperator<StateMachine<C, R>> adapter) {
-        S state = workload.newMachine();
+    public Machine newMachine(SimulatedMachine host, TempDirectoryStateMachines files, UnaryOperator<StateMachine<C, R>> adapter) {
+        S state = workload instanceof FileWorkload<C, R, S> inFiles
+                ? files.inKeptDirectory(host, inFiles::newMachine)
+                : workload.newMachine();
         return state instanceof ActiveStateMachine
                 ? new ActiveMachine(host, state, adapter)
                 : new Machine(host, state, adapter);

@@ -3,7 +3,9 @@ package dev.coracle.testkit.internal.application;
 import dev.coracle.DiskStateMachine;
 import dev.coracle.EntryInfo;
 import dev.coracle.StateMachine;
+import dev.coracle.sim.SimDisk;
 import dev.coracle.testkit.internal.world.SimProcess;
+import dev.coracle.testkit.internal.world.SimulatedMachine;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.File;
@@ -15,20 +17,22 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs an application's {@link DiskStateMachine}s, which need real files, in a temporary directory.
+ * Runs an application's state machines that need real files in a temporary directory.
  *
- * <p>A real storage engine writes different bytes in each run. If the simulation stored or sent those bytes, two runs
+ * <p>The storage engine of a {@link DiskStateMachine} writes different bytes in each run. If the simulation stored or sent those bytes, two runs
  * with the same seed would differ in timing. So the simulation sees only a wrapper that looks like an in-memory state
  * machine.
  *
@@ -53,6 +57,7 @@ public final class TempDirectoryStateMachines implements AutoCloseable {
     }
 
     private final Map<Long, Checkpoint> checkpoints = new HashMap<>();
+    private final IdentityHashMap<SimDisk, Path> kept = new IdentityHashMap<>();
     private @Nullable Path root;
     private int directories;
 
@@ -66,6 +71,32 @@ public final class TempDirectoryStateMachines implements AutoCloseable {
         process.after(0, () -> adapter.switchTo(Checkpoint.EMPTY));
         process.atEnd(() -> adapter.switchTo(null));
         return adapter;
+    }
+
+    /**
+     * Creates a state machine in a directory that lasts as long as the host's disk. An {@link AutoCloseable} state
+     * machine is closed when the host's process ends.
+     */
+    public <S> S inKeptDirectory(SimulatedMachine host, Function<Path, S> machines) {
+        S machine = machines.apply(kept.computeIfAbsent(host.disk(), disk -> newDirectory()));
+        if (machine instanceof AutoCloseable open && !(machine instanceof DiskStateMachine)) {
+            Objects.requireNonNull(host.process()).atEnd(() -> {
+                try {
+                    open.close();
+                } catch (Exception e) {
+                    throw new IllegalStateException("closing the state machine failed", e);
+                }
+            });
+        }
+        return machine;
+    }
+
+    private Path newDirectory() {
+        try {
+            return Files.createDirectory(newName());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /**

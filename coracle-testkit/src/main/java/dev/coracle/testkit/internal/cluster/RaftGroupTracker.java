@@ -209,6 +209,11 @@ public abstract class RaftGroupTracker<C, R extends @Nullable Object> {
         return realFiles.adapt(onDisk, Objects.requireNonNull(host.process()));
     }
 
+    /** Returns the real temporary directories of this group's state machines. */
+    public TempDirectoryStateMachines realFiles() {
+        return realFiles;
+    }
+
     /** Deletes the real temporary directories. All processes must have ended. */
     void deleteRealFiles() {
         realFiles.close();

@@ -111,7 +111,7 @@ final class GroupWorkload<C, R extends @Nullable Object, S extends StateMachine<
     StateMachine<RequestIdEnvelope<C>, RequestIdEnvelope<R>> newMachine(SimulatedMachine host) {
         return group.diskMachines().isPresent()
                 ? application.newMachineOnDisk(host)
-                : application.newMachine(host, machine -> group.adapt(host, machine));
+                : application.newMachine(host, group.realFiles(), machine -> group.adapt(host, machine));
     }
 
     void begin() {

@@ -98,7 +98,7 @@ public final class WorkloadSimulation<C, R extends @Nullable Object, S extends S
                 processes,
                 application.commands(),
                 application.results(),
-                host -> application.newMachine(host, machine -> adapt(host, machine)),
+                host -> newMachine(application, host),
                 builder -> builder.snapshotEntries(snapshotEntries)
                         .priority(seed % 5 == 4 ? priorities.nextInt(3) : 0)
                         .heartbeatTicks(heartbeatTicks)
@@ -176,8 +176,9 @@ public final class WorkloadSimulation<C, R extends @Nullable Object, S extends S
                 (process, client) -> cluster.calls().run(process, "RaftClient.close/0", client::close));
     }
 
-    private StateMachine<C, R> adapt(SimulatedMachine host, StateMachine<C, R> machine) {
-        return cluster.adapt(host, machine);
+    private StateMachine<RequestIdEnvelope<C>, RequestIdEnvelope<R>> newMachine(
+            SimulatedApplication<C, R, S> application, SimulatedMachine host) {
+        return application.newMachine(host, cluster.realFiles(), machine -> cluster.adapt(host, machine));
     }
 
     private void runFaults() {
