@@ -154,8 +154,10 @@ class InitialSnapshotTest {
     void aJoinerReplaysTheLogOfALeaderWithoutASnapshotAndThenTakesOne() throws Exception {
         try (var leader = builder("b", failing(new AtomicLong())).start()) {
             Sum machine = new Sum(external);
-            try (var joiner =
-                    builder("a", machine).learner(true).join(leader.raftAddress()).start()) {
+            try (var joiner = builder("a", machine)
+                    .learner(true)
+                    .join(leader.raftAddress())
+                    .start()) {
                 leader.propose(10L).join();
                 leader.propose(5L).join();
                 assertThat(joiner.read(Sum::value).join()).isEqualTo(15);

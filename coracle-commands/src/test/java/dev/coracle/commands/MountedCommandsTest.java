@@ -160,7 +160,8 @@ class MountedCommandsTest {
         try (var leader =
                 member(one).catchUpEntries(0).snapshotBytesPerSecond(1 << 20).start()) {
             String at = "--at=" + leader.raftAddress();
-            try (var joined = member(two).learner(true).join(leader.raftAddress()).start()) {
+            try (var joined =
+                    member(two).learner(true).join(leader.raftAddress()).start()) {
                 // The leader retains its log for a new member, until it takes a snapshot that the member has reached.
                 joined.openSession().join();
                 Await.until("the learner", () -> {

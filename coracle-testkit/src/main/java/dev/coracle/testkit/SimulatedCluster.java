@@ -92,7 +92,11 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
             UnaryOperator<RaftBuilder<C, R, ? extends StateMachine<C, R>>> settings) {
         this.processes = processes;
         cluster = new SingleGroupCluster<>(
-                processes, commands, results, host -> internals().realFiles().inKeptDirectory(host, machines), settings);
+                processes,
+                commands,
+                results,
+                host -> internals().realFiles().inKeptDirectory(host, machines),
+                settings);
     }
 
     SimulatedCluster(SingleGroupCluster<C, R> cluster) {

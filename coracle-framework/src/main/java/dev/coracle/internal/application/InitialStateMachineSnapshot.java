@@ -103,7 +103,8 @@ final class InitialStateMachineSnapshot {
         }
     }
 
-    private synchronized boolean use(StateMachine<?, ?> machine, boolean hasSnapshot, boolean expectsSnapshot) throws StartException {
+    private synchronized boolean use(StateMachine<?, ?> machine, boolean hasSnapshot, boolean expectsSnapshot)
+            throws StartException {
         boolean usable = true;
         if (users.get() > 0) {
             // Two members share this state machine. Only warn, because sharing is safe if the state machine is

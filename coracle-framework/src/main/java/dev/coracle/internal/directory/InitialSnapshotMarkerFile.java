@@ -32,7 +32,8 @@ public record InitialSnapshotMarkerFile(Disk disk, Path directory) {
             disk.open(directory.resolve(NAME), Disk.Mode.CREATE_OR_TRUNCATE).close();
             disk.syncDirectory(directory);
         } catch (IOException e) {
-            LOG.warn("cannot create {} ({}): check the disk and its permissions", directory.resolve(NAME), e.toString());
+            LOG.warn(
+                    "cannot create {} ({}): check the disk and its permissions", directory.resolve(NAME), e.toString());
         }
     }
 }

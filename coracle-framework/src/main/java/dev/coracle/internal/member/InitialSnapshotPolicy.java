@@ -12,7 +12,8 @@ import java.util.function.BooleanSupplier;
  *
  * @param postponed whether the current state must not be saved
  */
-record InitialSnapshotPolicy(boolean isFounder, boolean replaysFirst, BooleanSupplier postponed) implements FirstSnapshotPolicy {
+record InitialSnapshotPolicy(boolean isFounder, boolean replaysFirst, BooleanSupplier postponed)
+        implements FirstSnapshotPolicy {
     /** Ignores timers and returned messages, because those can only follow a command. */
     @Override
     public boolean isCommand(Entry entry) {

@@ -208,7 +208,8 @@ public final class RaftEventLoop extends AbstractNodeWorker {
         voteGuard = new LeaderLeaseVoteGuard(settings, core, lease, ticks, hardState.isEmpty());
         reads = new LinearizableReads(settings, core, nodeState, ticks, lease, applier, random);
 
-        health = new NodeHealthMonitor(settings, store, writes, applier, activity, stateMachine::snapshotFault, firstSnapshot::isHolding);
+        health = new NodeHealthMonitor(
+                settings, store, writes, applier, activity, stateMachine::snapshotFault, firstSnapshot::isHolding);
         commitStalls = new CommitStallDetector(settings, core, nodeState, log);
         peers = new PeerMonitor(settings, nodeState);
         readiness = new NodeReadinessCheck(settings, nodeState, ticks, log, health);

@@ -116,7 +116,8 @@ public final class SimulatedApplication<C, R extends @Nullable Object, S extends
      *
      * @param adapter lets the caller put a wrapper around the workload's state machine
      */
-    public Machine newMachine(SimulatedMachine host, TempDirectoryStateMachines files, UnaryOperator<StateMachine<C, R>> adapter) {
+    public Machine newMachine(
+            SimulatedMachine host, TempDirectoryStateMachines files, UnaryOperator<StateMachine<C, R>> adapter) {
         S state = workload instanceof FileWorkload<C, R, S> inFiles
                 ? files.inKeptDirectory(host, inFiles::newMachine)
                 : workload.newMachine();
