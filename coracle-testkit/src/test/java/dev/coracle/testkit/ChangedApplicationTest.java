@@ -59,6 +59,10 @@ class ChangedApplicationTest {
     private final ByteArrayOutputStream backup = new ByteArrayOutputStream();
     private final List<Long> published = new ArrayList<>();
     private boolean onDisk;
+
+    /** Whether snapshots fail, so that a joiner replays the log. */
+    private boolean failsSnapshots;
+
     private int applicationVersion;
 
     private static class Payer implements ActiveStateMachine<Long, Long> {
@@ -123,6 +127,14 @@ class ChangedApplicationTest {
     }
 
     private Payer payer(int events, World world) {
+        if (failsSnapshots) {
+            return new Payer(events) {
+                @Override
+                public PinnedState snapshot() {
+                    throw new UnsupportedOperationException("the test allows no snapshot");
+                }
+            };
+        }
         return onDisk ? new DiskPayer(events, world.disk()) : new Payer(events);
     }
 
@@ -351,6 +363,7 @@ class ChangedApplicationTest {
 
     @Test
     void aChangedHostStaysUnreadyWhenItsMoveIsUndone() {
+        failsSnapshots = true;
         found();
         payAt(0);
         RaftHost changed = host(3, CHANGED, builder -> builder.join(machines.address(0)));
@@ -382,6 +395,7 @@ class ChangedApplicationTest {
 
     @Test
     void aChangedJoinerOfASingleMemberGetsNoVote() {
+        failsSnapshots = true;
         var first = member(PREVIOUS);
         machines.await(first.propose(5L));
 
@@ -391,6 +405,17 @@ class ChangedApplicationTest {
         assertThat(joiner.status().activity().unreadyReason()).contains("its effects differ");
         assertThat(first.members()).extracting(Member::role).containsExactly(Member.Role.LEADER, Member.Role.LEARNER);
         assertThat(machines.await(member(1, PREVIOUS).propose(5L))).isEqualTo(5);
+    }
+
+    @Test
+    void aChangedJoinerThatReceivesASnapshotIsFoundAtTheNextEffect() {
+        var first = member(PREVIOUS);
+        machines.await(first.propose(5L));
+
+        var joiner = member(1, CHANGED);
+        machines.await(first.propose(5L));
+
+        assertThat(joiner.status().warnings().toString()).contains("withholds its effects");
     }
 
     @Test

@@ -171,13 +171,11 @@ class SimulatedHostsTest {
         });
         try (SimulatedHosts hosts = new SimulatedHosts(1, 3, builder -> {})) {
             hosts.group("orders", type, Codec.utf8(), Codec.utf8());
-            start(hosts, 0, 1, 2);
 
-            var unused = hosts.host(0).client("orders", type).propose("add items 1");
-
-            assertThatThrownBy(() -> hosts.run(Duration.ofSeconds(1)))
+            assertThatThrownBy(() -> start(hosts, 0, 1, 2))
                     .isInstanceOf(Violation.class)
-                    .hasMessageStartingWith("orders: command 1 has another result");
+                    .hasMessageStartingWith("orders: after command 0 the state is written otherwise")
+                    .hasMessageContaining("new state machines must have equal states");
         }
     }
 }

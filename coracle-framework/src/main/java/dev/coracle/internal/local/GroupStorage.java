@@ -2,7 +2,6 @@ package dev.coracle.internal.local;
 
 import dev.coracle.StateMachine;
 import dev.coracle.internal.checkpoint.DiskStateMachineLifecycle;
-import dev.coracle.internal.directory.InitialSnapshotMarkerFile;
 import dev.coracle.internal.effects.state.ChecksumVerificationProgressFile;
 import dev.coracle.internal.state.SkippedEntryMarkerFiles;
 import dev.coracle.node.StorageException;

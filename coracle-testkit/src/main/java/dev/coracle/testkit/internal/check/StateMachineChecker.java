@@ -197,7 +197,10 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
             fail(
                     Invariant.SNAPSHOTS_ALIKE,
                     "after command " + count + " the state is written otherwise on " + by.member + " than on "
-                            + first.by.member + ": " + blame(first.by, by) + ", or writes equal states differently");
+                            + first.by.member + ": "
+                            + (count == 0
+                                    ? "new state machines must have equal states, and write them alike"
+                                    : blame(first.by, by) + ", or writes equal states differently"));
         }
     }
 

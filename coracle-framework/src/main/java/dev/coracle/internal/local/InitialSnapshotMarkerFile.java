@@ -1,4 +1,4 @@
-package dev.coracle.internal.directory;
+package dev.coracle.internal.local;
 
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.node.Disk;
