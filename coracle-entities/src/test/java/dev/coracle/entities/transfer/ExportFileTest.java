@@ -326,6 +326,8 @@ class ExportFileTest {
                 assertThatThrownBy(() -> cluster.check("wallets", file)).hasMessageStartingWith("line 3: " + bad[1]);
                 assertThatThrownBy(() -> cluster.load("wallets", file)).hasMessageStartingWith("line 3: " + bad[1]);
             });
+            assertThatThrownBy(() -> cluster.check("wallets", "{\"key\":\"é\"}".getBytes(ISO_8859_1)))
+                    .hasMessageContaining("save the file as UTF-8");
             String export = Files.readString(Path.of("src/test/resources/export-1.jsonl"));
             assertThatThrownBy(() -> cluster.load("wallets", export.substring(0, export.lastIndexOf('{'))))
                     .hasMessageContaining("truncated");
