@@ -125,7 +125,7 @@ class InspectorTest {
         assertThat(lines)
                 .anyMatch(line -> line.contains("\"type\":\"EntryNormal\",\"term\":")
                         && line.endsWith(",\"data\":\"line one\"}"));
-        assertThat(lines).anyMatch(line -> line.endsWith("\"data\":\"line two\\u000athree\"}"));
+        assertThat(lines).anyMatch(line -> line.endsWith("\"data\":\"line two\\nthree\"}"));
     }
 
     @Test

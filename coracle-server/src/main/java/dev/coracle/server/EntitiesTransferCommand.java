@@ -181,7 +181,9 @@ abstract class EntitiesTransferCommand implements Callable<Integer> {
                         + (summary.isFrozen() ? " Once all types are imported, run `coracle entities unfreeze`." : "");
             } catch (IOException e) {
                 boolean isAboutContent = String.valueOf(e.getMessage()).startsWith("line ");
-                throw isAboutContent && !file.equals(STANDARD_STREAM) ? new IOException(file + ": " + e.getMessage(), e) : e;
+                throw isAboutContent && !file.equals(STANDARD_STREAM)
+                        ? new IOException(file + ": " + e.getMessage(), e)
+                        : e;
             }
         }
     }

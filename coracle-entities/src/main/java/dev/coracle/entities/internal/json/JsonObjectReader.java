@@ -114,7 +114,8 @@ public final class JsonObjectReader {
             throw new IOException(
                     "line " + (isInObject ? line : parser.currentLocation().getLineNr()) + ": "
                             + (isInObject && !field.isEmpty() ? field.substring(1) + ": " : "")
-                            + "is not valid JSON in UTF-8: " + e.getOriginalMessage() + (e.getOriginalMessage().contains("UTF-8") ? "; save the file as UTF-8" : ""),
+                            + "is not valid JSON in UTF-8: " + e.getOriginalMessage()
+                            + (e.getOriginalMessage().contains("UTF-8") ? "; save the file as UTF-8" : ""),
                     e);
         }
     }
