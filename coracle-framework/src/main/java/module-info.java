@@ -18,7 +18,8 @@ module dev.coracle {
             dev.coracle.entities,
             dev.coracle.metrics;
     exports dev.coracle.internal.records to
-            dev.coracle.entities;
+            dev.coracle.entities,
+            dev.coracle.store;
     exports dev.coracle.internal.settings to
             dev.coracle.cli;
     exports dev.coracle.internal.status to

@@ -275,22 +275,22 @@ public interface Codec<T extends @Nullable Object> {
      *   <li>add or reorder permitted subtypes and enum constants;
      *   <li>add fields at the end of a record. In older data, such a field is 0, {@code false}, {@code null}, or an
      *       empty collection or {@code Optional}, and the constructor must accept that value;
-     *   <li>rename fields, and widen {@code short} to {@code int}, {@code int} to {@code long}, or {@code float} to
+     *   <li>rename fields, if it confirms that with {@link RaftBuilder#acceptCodecShape};
+     *   <li>widen {@code short} to {@code int}, {@code int} to {@code long}, or {@code float} to
      *       {@code double};
      *   <li>make a set or map sorted, if it never contained a {@code null} element or key;
      *   <li>move a record to another package, enclosing type or permitted sealed interface.
      * </ul>
      *
      * <p>A later version must not rename or remove a permitted subtype or enum constant, and must not remove, reorder
-     * or insert fields. Old and new members can run together until someone proposes a value that uses a new field,
-     * subtype or constant. An older member that receives such a value stops and asks to be upgraded, because it must
-     * not skip a command that others apply. Callers, by contrast, ignore unknown trailing fields of a result.
+     * or insert fields. The leader refuses a command with a new field, subtype or constant while it knows of a member that
+     * lacks it. A member that still receives such a value stops and asks to be upgraded, because it must not skip a
+     * command that others apply. Callers, by contrast, ignore unknown trailing fields of a result.
      *
-     * <p><b>Schema check.</b> A member stores the schema of its commands, results, topics and
-     * {@link RaftBuilder#stateCodec state} in its data directory, even if the codec is wrapped in {@link #nullable} or
-     * {@link #list}. The member refuses to start if a field has moved or has an incompatible type, or if a permitted
-     * subtype or constant was renamed; see {@link RaftBuilder#acceptCodecShape}. Removing a trailing field, like any
-     * other rollback, is detected only when a value cannot be decoded.
+     * <p><b>Schema check.</b> Members, clients, restores and the store's maps compare their records with those that
+     * wrote the data, even if the codec is wrapped in {@link #nullable} or {@link #list}. They refuse to continue if a
+     * field has moved, or has another name or an incompatible type. Members also refuse a renamed subtype or constant.
+     * Removing a trailing field, like any other rollback, is detected only when a value cannot be decoded.
      *
      * <p><b>Validation.</b> Decoding calls each record's constructor. The constructor may reject values, but its rules
      * must never change, because a member that cannot decode a command stops. Validation that depends on the time or

@@ -11,6 +11,7 @@ import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.client.OnlineRestoreClient;
+import dev.coracle.internal.records.SchemaChanges;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -45,6 +46,7 @@ public final class GroupRestore {
     private final boolean publishes;
     private final StoreRevisions revisions;
     private final Consumer<LastEvent> lastEvents;
+    private final Set<String> acceptedShapes;
 
     private GroupRestore(
             @Nullable InputStream backup,
@@ -54,7 +56,8 @@ public final class GroupRestore {
             boolean replaces,
             boolean publishes,
             StoreRevisions revisions,
-            Consumer<LastEvent> lastEvents) {
+            Consumer<LastEvent> lastEvents,
+            Set<String> acceptedShapes) {
         this.backup = backup;
         this.type = type;
         this.only = only;
@@ -63,6 +66,7 @@ public final class GroupRestore {
         this.publishes = publishes;
         this.revisions = revisions;
         this.lastEvents = lastEvents;
+        this.acceptedShapes = acceptedShapes;
     }
 
     /**
@@ -70,7 +74,7 @@ public final class GroupRestore {
      * groups keep their original names and types.
      */
     public static GroupRestore ofHosts(InputStream backup) {
-        return new GroupRestore(backup, null, Set.of(), null, false, false, StoreRevisions.LARGE, last -> {});
+        return new GroupRestore(backup, null, Set.of(), null, false, false, StoreRevisions.LARGE, last -> {}, Set.of());
     }
 
     /**
@@ -88,7 +92,8 @@ public final class GroupRestore {
                 false,
                 false,
                 StoreRevisions.LARGE,
-                last -> {});
+                last -> {},
+                Set.of());
     }
 
     /**
@@ -104,7 +109,8 @@ public final class GroupRestore {
                 false,
                 false,
                 StoreRevisions.LARGE,
-                last -> {});
+                last -> {},
+                Set.of());
     }
 
     /**
@@ -118,7 +124,15 @@ public final class GroupRestore {
             throw new IllegalArgumentException("only: needs at least one name, and a backup of hosts");
         }
         return new GroupRestore(
-                backup, null, new TreeSet<>(List.of(groups)), name, replaces, publishes, revisions, lastEvents);
+                backup,
+                null,
+                new TreeSet<>(List.of(groups)),
+                name,
+                replaces,
+                publishes,
+                revisions,
+                lastEvents,
+                acceptedShapes);
     }
 
     /**
@@ -127,7 +141,15 @@ public final class GroupRestore {
      */
     public GroupRestore as(String newName) {
         return new GroupRestore(
-                backup, type, only, GroupNames.require("as", newName), replaces, publishes, revisions, lastEvents);
+                backup,
+                type,
+                only,
+                GroupNames.require("as", newName),
+                replaces,
+                publishes,
+                revisions,
+                lastEvents,
+                acceptedShapes);
     }
 
     /**
@@ -135,7 +157,7 @@ public final class GroupRestore {
      * working. Without this option, restoring a group that exists is refused.
      */
     public GroupRestore replacing() {
-        return new GroupRestore(backup, type, only, name, true, publishes, revisions, lastEvents);
+        return new GroupRestore(backup, type, only, name, true, publishes, revisions, lastEvents, acceptedShapes);
     }
 
     /**
@@ -144,7 +166,7 @@ public final class GroupRestore {
      * unless this request names it.
      */
     public GroupRestore publishing() {
-        return new GroupRestore(backup, type, only, name, replaces, true, revisions, lastEvents);
+        return new GroupRestore(backup, type, only, name, replaces, true, revisions, lastEvents, acceptedShapes);
     }
 
     /**
@@ -153,7 +175,15 @@ public final class GroupRestore {
      */
     public GroupRestore revisions(StoreRevisions value) {
         return new GroupRestore(
-                backup, type, only, name, replaces, publishes, Objects.requireNonNull(value, "revisions"), lastEvents);
+                backup,
+                type,
+                only,
+                name,
+                replaces,
+                publishes,
+                Objects.requireNonNull(value, "revisions"),
+                lastEvents,
+                acceptedShapes);
     }
 
     /**
@@ -162,11 +192,26 @@ public final class GroupRestore {
      * reported. The listener is called on the thread that runs the restore, after the groups have been restored.
      */
     public GroupRestore onLastEvent(Consumer<LastEvent> listener) {
-        return new GroupRestore(backup, type, only, name, replaces, publishes, revisions, lastEvents.andThen(listener));
+        return new GroupRestore(
+                backup, type, only, name, replaces, publishes, revisions, lastEvents.andThen(listener), acceptedShapes);
+    }
+
+    /**
+     * Returns a restore that proceeds although the backup's {@link Codec#records records} differ incompatibly from the
+     * hosts', as after a field was renamed. <b>This converts no data.</b>
+     *
+     * @param shapeId the ID from the error message, or several IDs separated by commas
+     * @throws IllegalArgumentException if the value is not such an ID
+     * @see RaftBuilder#acceptCodecShape
+     */
+    public GroupRestore acceptCodecShape(String shapeId) {
+        Set<String> ids = SchemaChanges.parseIds(Objects.requireNonNull(shapeId, "shapeId"));
+        return new GroupRestore(backup, type, only, name, replaces, publishes, revisions, lastEvents, ids);
     }
 
     /** Runs the restore, and returns the names of the restored groups. */
     List<String> run(OnlineRestoreClient restore) throws IOException {
+        restore.acceptShapes(acceptedShapes);
         if (backup == null) {
             List<String> groups = List.of(Objects.requireNonNull(name));
             restore.run(

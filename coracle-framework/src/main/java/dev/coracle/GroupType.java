@@ -3,6 +3,8 @@ package dev.coracle;
 import dev.coracle.effects.Recipient;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.records.ClientSchema;
+import dev.coracle.internal.records.SchemaChanges;
 import dev.coracle.internal.settings.GroupTypeSettings;
 import dev.coracle.internal.settings.MemberConfiguration;
 import java.time.Duration;
@@ -38,8 +40,22 @@ import org.jspecify.annotations.Nullable;
 public final class GroupType<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     private final GroupTypeSettings<C, R, S> type;
 
+    /** The cached result of {@link #clientSchema}. A race is harmless, because all threads compute equal values. */
+    private volatile @Nullable ClientSchema clientSchema;
+
     private GroupType(GroupTypeSettings<C, R, S> type) {
         this.type = type;
+    }
+
+    ClientSchema clientSchema() {
+        ClientSchema known = clientSchema;
+        if (known == null) {
+            MemberConfiguration<C, R, S> template = type.template();
+            known = ClientSchema.of(
+                    template.commands, template.results, SchemaChanges.parseIds(template.acceptCodecShape));
+            clientSchema = known;
+        }
+        return known;
     }
 
     /**
@@ -296,8 +312,8 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
     }
 
     /**
-     * Returns a copy of this type that allows a host to start although the types serialized by {@link Codec#records}
-     * have changed incompatibly. The argument is the schema ID from the error message. No data is converted.
+     * Returns a copy of this type that allows a host or a client to run although the types serialized by {@link Codec#records}
+     * have changed incompatibly. The argument is the ID from the error message. No data is converted.
      *
      * @see RaftBuilder#acceptCodecShape
      */

@@ -21,6 +21,7 @@ import dev.coracle.internal.client.VersionRequirementClient;
 import dev.coracle.internal.hosts.root.RootGroupMembershipPolicy;
 import dev.coracle.internal.membership.RemoveLostHostTask;
 import dev.coracle.internal.membership.RemoveMemberTask;
+import dev.coracle.internal.records.SchemaChanges;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import io.grpc.ChannelCredentials;
@@ -33,6 +34,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -74,6 +76,7 @@ public final class HostClient implements AutoCloseable {
         private @Nullable RequestObserver requestObserver;
         private Duration requestTimeout = Duration.ofSeconds(5);
         private boolean repeatLostQueries = true;
+        private Set<String> acceptedShapes = Set.of();
         private long maxPendingBytes = 64 << 20;
 
         private Builder() {}
@@ -148,6 +151,17 @@ public final class HostClient implements AutoCloseable {
         }
 
         /**
+         * Accepts incompatible differences between the records of any group type and those of the hosts, in addition to
+         * those that {@link GroupType#acceptCodecShape} accepts.
+         *
+         * @see RaftClient.Builder#acceptCodecShape
+         */
+        public Builder acceptCodecShape(String shapeId) {
+            acceptedShapes = SchemaChanges.parseIds(Objects.requireNonNull(shapeId, "shapeId"));
+            return this;
+        }
+
+        /**
          * Sets the executor that runs the callbacks of returned futures. By default, callbacks run on Coracle's own
          * threads.
          *
@@ -213,9 +227,11 @@ public final class HostClient implements AutoCloseable {
     private final PlacementClient placement;
     private final Supplier<Long> nonces;
     private final World world;
+    private final Set<String> acceptedShapes;
     private final Map<String, CachedShardClients> knownShards = new ConcurrentHashMap<>();
 
     private HostClient(Builder builder, World world) {
+        acceptedShapes = builder.acceptedShapes;
         Caller caller = world.networks().caller(builder.credentials, ApplicationKindCompatibility.HOST);
         World.Worker worker = world.threads().worker("coracle-client");
         Duration timeout = builder.requestTimeout;
@@ -251,7 +267,7 @@ public final class HostClient implements AutoCloseable {
      */
     public <C, R extends @Nullable Object> RaftClient<C, R> client(String name, GroupType<C, R, ?> type) {
         GroupNames.require("name", SHARD_NUMBER.matcher(name).replaceFirst(""));
-        return clientOf(groups.group(name, type.settings()), type);
+        return clientOf(groups.group(name, type.settings(), type.clientSchema().accepting(acceptedShapes)), type);
     }
 
     /**
@@ -274,7 +290,8 @@ public final class HostClient implements AutoCloseable {
         int count = groups.countShards(GroupNames.require("name", name), type.settings());
         List<GroupRouteCache.Group> ways = new ArrayList<>();
         Shards<C, R> shards = new Shards<>(name, count, shard -> {
-            GroupRouteCache.Group way = groups.shard(shard, type.settings(), name, count);
+            GroupRouteCache.Group way = groups.shard(
+                    shard, type.settings(), name, count, type.clientSchema().accepting(acceptedShapes));
             ways.add(way);
             return clientOf(way, type);
         });

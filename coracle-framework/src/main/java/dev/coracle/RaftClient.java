@@ -11,6 +11,8 @@ import dev.coracle.internal.client.StoreRpcCaller;
 import dev.coracle.internal.command.ClientEnvironment;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.SessionSequenceWindow;
+import dev.coracle.internal.records.ClientSchema;
+import dev.coracle.internal.records.SchemaChanges;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RequestTraceFactory;
 import dev.coracle.internal.rpc.ClusterIdentity;
@@ -30,6 +32,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -82,6 +85,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         private long maxPendingBytes = 64 << 20;
         private Consumer<? super C> commandCheck = command -> {};
         private ToIntFunction<? super C> commandVersion = command -> 0;
+        private Set<String> acceptedShapes = Set.of();
         private OverriddenBuilderSettingsTracker storeOverrides = OverriddenBuilderSettingsTracker.NONE;
 
         private Builder(Codec<C> commands, Codec<R> results) {
@@ -256,6 +260,20 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
             return this;
         }
 
+        /**
+         * Allows requests although this client's {@link Codec#records records} differ incompatibly from the leader's,
+         * as after a field was renamed. <b>This converts no data.</b> A client needs no setting for a rename that the
+         * leader has accepted.
+         *
+         * @param shapeId the ID from the error message, or several IDs separated by commas
+         * @throws IllegalArgumentException if the value is not such an ID
+         * @see RaftBuilder#acceptCodecShape
+         */
+        public Builder<C, R> acceptCodecShape(String shapeId) {
+            acceptedShapes = SchemaChanges.parseIds(Objects.requireNonNull(shapeId, "shapeId"));
+            return this;
+        }
+
         private static void require(boolean holds, String setting, Object value, String rule) {
             if (!holds) {
                 throw new IllegalArgumentException(setting + ": " + value + " " + rule);
@@ -330,7 +348,8 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                         builder.addresses, builder.clusterName, builder.repeatLostQueries, builder.callbackExecutor),
                 world,
                 caller,
-                worker);
+                worker,
+                ClientSchema.of(builder.commands, builder.results, builder.acceptedShapes));
         MemberAdminClient operatorCalls =
                 new MemberAdminClient(origin.cluster(), caller, worker, origin, builder.requestTimeout);
         administratorCheck = operatorCalls::checkAdministrator;
@@ -363,7 +382,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
     }
 
     /**
-     * Returns a builder for a client. The codecs must match those of the cluster's members.
+     * Returns a builder for a client. The codecs must match those of the cluster's members. Before its first request to a leader, the client compares the schemas of its {@link Codec#records records} with the leader's. After a mismatch, requests fail as {@code REFUSED}.
      *
      * <p>The members may wrap their result codec in {@link Codec#nullable}, as the Spring Boot starter does by default.
      * The client detects this and unwraps the results automatically, provided that its own result codec is a built-in

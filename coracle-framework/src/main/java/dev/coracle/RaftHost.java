@@ -86,7 +86,7 @@ public final class RaftHost implements AutoCloseable {
     public <C, R extends @Nullable Object> RaftClient<C, R> client(String name, GroupType<C, R, ?> type) {
         ReplicaLifecycleManager lifecycle = lifecycle(name, type);
         return (RaftClient<C, R>) lifecycle.clients().client(() -> {
-            GroupClientDependencies client = host.replicas().newClient(lifecycle, type.settings());
+            GroupClientDependencies client = host.replicas().newClient(lifecycle, type.settings(), type.clientSchema());
             return new RaftClient<>(
                     type.settings().withAddsNoEffectsOf(declarations.typeOf(name, type.settings())),
                     client.requests(),

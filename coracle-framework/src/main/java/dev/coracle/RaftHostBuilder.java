@@ -2,7 +2,6 @@ package dev.coracle;
 
 import dev.coracle.codec.Dialect;
 import dev.coracle.effects.Publisher;
-import dev.coracle.effects.SchemaRecordingStateMachine;
 import dev.coracle.effects.Topic;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.catalogue.GroupCatalogue;
@@ -442,7 +441,7 @@ public final class RaftHostBuilder {
     }
 
     /**
-     * Allows this host to start although the classes of its entities ({@code coracle-entities}) have changed
+     * Allows this host to start although the records of its group types, or the classes of its entities, have changed
      * incompatibly. The argument is the schema ID from the error message. IDs passed to
      * {@link GroupType#acceptCodecShape} are accepted too. See {@link RaftBuilder#acceptCodecShape}.
      */
@@ -571,7 +570,7 @@ public final class RaftHostBuilder {
         if (replica.stateCodec == null) {
             replica.stateCodec = RaftBuilder.stateCodecOf(replica.machine);
         }
-        if (host.acceptCodecShape != null && replica.machine instanceof SchemaRecordingStateMachine) {
+        if (host.acceptCodecShape != null) {
             String own = replica.acceptCodecShape;
             replica.acceptCodecShape = host.acceptCodecShape + (own == null ? "" : "," + own);
         }

@@ -449,7 +449,8 @@ public final class StoppedHost implements AutoCloseable {
                 new EntryEnvelope.RequireVersion(required).encode());
         List<Long> skipped = new SkippedEntryMarkerFiles(world.disk(), stored.directoryOf(group)).indexes();
         GroupBackupFormat.write(
-                BackupHeader.of(world.timeMillis(), identity, file.address(), log.snapshot(), dataBytes, last.index()),
+                BackupHeader.of(world.timeMillis(), identity, file.address(), log.snapshot(), dataBytes, last.index())
+                        .withSchema(stored.schemaOf(world.disk(), group)),
                 data,
                 sink -> {
                     log.entries()

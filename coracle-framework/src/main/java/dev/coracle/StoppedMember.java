@@ -16,6 +16,7 @@ import dev.coracle.internal.checkpoint.CheckpointDirectories;
 import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.ClusterIds;
+import dev.coracle.internal.directory.CodecSchemaFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.MembershipLogReplayer;
 import dev.coracle.internal.directory.VerifiedLogRangeFile;
@@ -255,6 +256,7 @@ public final class StoppedMember implements AutoCloseable {
                 member.commit(entries);
                 member.agreements().replace(agreed.range());
             }
+            CodecSchemaFile.writeRestored(world.disk(), directory.path(), head.schema());
             // Write the cluster identity file last, because its presence marks the restore as complete. Without that
             // file, no member can start from this directory, and the restore can be retried.
             directory.setAwaitsVote(false);
@@ -390,12 +392,13 @@ public final class StoppedMember implements AutoCloseable {
         List<Long> skipped = new SkippedEntryMarkerFiles(world.disk(), directory.path()).indexes();
         GroupBackupFormat.write(
                 BackupHeader.of(
-                        world.timeMillis(),
-                        file.identity(),
-                        file.address(),
-                        recovered.snapshot(),
-                        dataBytes,
-                        last.index()),
+                                world.timeMillis(),
+                                file.identity(),
+                                file.address(),
+                                recovered.snapshot(),
+                                dataBytes,
+                                last.index())
+                        .withSchema(CodecSchemaFile.readStopped(world.disk(), directory.path())),
                 data,
                 sink -> forEachEntry(sink.skipping(skipped)),
                 out);

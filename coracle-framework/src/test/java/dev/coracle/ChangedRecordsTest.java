@@ -26,7 +26,7 @@ class ChangedRecordsTest {
 
     record Discounted(String item, int discount, int count) {}
 
-    record Noted(String item, long amount, String note) {}
+    record Noted(String item, long count, String note) {}
 
     record Urgent(String item, int count, boolean urgent) {}
 
@@ -128,7 +128,7 @@ class ChangedRecordsTest {
                 new RandomAccessFile(directory.resolve("starts").toFile(), "rw")) {
             starts.setLength(1_024);
         }
-        record Swapped(String note, long amount, String item) {}
+        record Swapped(String note, long count, String item) {}
         assertThat(refusal(member(Swapped.class))).contains("Swapped.note moved");
         member(Urgent.class).start().close();
     }

@@ -102,6 +102,7 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                 List.of(
                         root + ".effects",
                         root + ".entities.internal",
+                        root + ".store.internal.facade",
                         root + ".etcd",
                         root + ".metrics.EntityReadMeters",
                         // The status page builds its data with JsonFields.

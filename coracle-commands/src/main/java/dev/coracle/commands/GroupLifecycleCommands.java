@@ -118,6 +118,12 @@ final class GroupLifecycleCommands {
         @Option(names = "--replace", description = "Replaces existing groups. Their current state is lost.")
         private boolean replace;
 
+        @Option(
+                names = "--accept-codec-shape",
+                paramLabel = "ID",
+                description = "Accepts the changed records that an error has named. Converts no data.")
+        private @Nullable String acceptedShapes;
+
         @Option(names = "--yes", description = "With --replace: skips the ten-second delay.")
         private boolean yes;
 
@@ -130,6 +136,7 @@ final class GroupLifecycleCommands {
             try (in) {
                 GroupRestore restore = in.isOfHosts() ? ofHosts(in) : ofGroup(in);
                 restore = replace ? restore.replacing() : restore;
+                restore = acceptedShapes == null ? restore : restore.acceptCodecShape(acceptedShapes);
                 restore = restore.revisions(options.revisions())
                         .onLastEvent(new LastSurvivingEventPrinter(out, options.publishes(), name));
                 if (replace) {

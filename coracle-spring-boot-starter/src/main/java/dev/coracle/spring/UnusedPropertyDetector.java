@@ -27,7 +27,8 @@ record UnusedPropertyDetector(
             "applicationName",
             "requestTimeout",
             "maxEntryBytes",
-            "maxPendingBytes");
+            "maxPendingBytes",
+            "acceptCodecShape");
 
     /**
      * The names of the properties that affect only the application's state machine bean, and not the rest of the host;
@@ -41,8 +42,7 @@ record UnusedPropertyDetector(
             "catchUpEntries",
             "maxEntryBytes",
             "effectsSince",
-            "maxEffectBytes",
-            "acceptCodecShape");
+            "maxEffectBytes");
 
     /**
      * Returns warnings about the properties that have no effect. Properties that are ineffective for the same reason
@@ -109,8 +109,7 @@ record UnusedPropertyDetector(
             return " on the entities " + entities + "; use EntityType.keepKeys"
                     + (isRefusedTime ? ". Other types use it only if it is from 10m to 365d" : "");
         }
-        if ((!OF_MACHINE.contains(setting) && !isRefusedTime)
-                || (setting.equals("acceptCodecShape") && !entities.isEmpty())) {
+        if (!OF_MACHINE.contains(setting) && !isRefusedTime) {
             return "";
         }
         Set<String> types = new TreeSet<>(beans.getBean(RaftHost.class).types());

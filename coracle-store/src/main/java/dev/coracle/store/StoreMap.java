@@ -47,6 +47,19 @@ public interface StoreMap<V> {
         void onChange(String key, Optional<V> value);
     }
 
+    /**
+     * Returns a view of this map that may be used although its {@link dev.coracle.Codec#records records} differ
+     * incompatibly from those with which the map was written, as after a field was renamed. Without this, such reads
+     * and writes throw a {@link StoreException}. <b>This converts no data.</b> The view's first write records its
+     * schema, and a rename is then accepted by all processes, in both directions.
+     *
+     * @param shapeId the ID from the error message, or several IDs separated by commas
+     * @throws IllegalArgumentException if the value is not such an ID
+     */
+    default StoreMap<V> acceptCodecShape(String shapeId) {
+        return this;
+    }
+
     /** Returns the value for the given key, or an empty optional if the key is absent. */
     Optional<V> get(String key);
 

@@ -3,6 +3,7 @@ package dev.coracle.internal.application;
 import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
 import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.records.NewerValueException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -88,7 +89,10 @@ public final class ApplicationCodeInvoker {
         } catch (CommandRefusedException refusal) {
             throw refusal;
         } catch (IllegalArgumentException malformed) {
-            throw new IllegalArgumentException(text(malformed, Throwable::getMessage));
+            String text = text(malformed, Throwable::getMessage);
+            throw NewerValueException.in(malformed) == null
+                    ? new IllegalArgumentException(text)
+                    : new NewerValueException(text);
         } catch (Throwable thrown) {
             throw new IllegalArgumentException("the codec or the command check threw: " + describe(thrown));
         }

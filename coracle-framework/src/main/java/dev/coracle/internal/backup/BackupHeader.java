@@ -5,6 +5,7 @@ import dev.coracle.internal.base.GroupMemberIdentity;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.records.WriterSchema;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.SnapshotMetadata;
 
@@ -19,6 +20,7 @@ import dev.coracle.raft.SnapshotMetadata;
  * @param lastIndex the index of the last entry in the backup
  * @param kind the kind of application that the cluster runs. Unlike the other fields, it is written at the end of the
  *     backup, because older versions would refuse a header with an extra field
+ * @param schema the schema of the data. It is not encoded with the header, but as a {@link BackupSchemaEntry}
  */
 public record BackupHeader(
         long timeMillis,
@@ -29,7 +31,8 @@ public record BackupHeader(
         SnapshotMetadata snapshot,
         long dataBytes,
         long lastIndex,
-        String kind) {
+        String kind,
+        WriterSchema schema) {
     public static BackupHeader of(
             long timeMillis,
             GroupMemberIdentity member,
@@ -46,20 +49,28 @@ public record BackupHeader(
                 snapshot,
                 dataBytes,
                 lastIndex,
-                member.kind());
+                member.kind(),
+                WriterSchema.UNKNOWN);
     }
 
     public BackupHeader withKind(String newKind) {
         return new BackupHeader(
-                timeMillis, clusterName, id, incarnation, address, snapshot, dataBytes, lastIndex, newKind);
+                timeMillis, clusterName, id, incarnation, address, snapshot, dataBytes, lastIndex, newKind, schema);
+    }
+
+    public BackupHeader withSchema(WriterSchema value) {
+        return new BackupHeader(
+                timeMillis, clusterName, id, incarnation, address, snapshot, dataBytes, lastIndex, kind, value);
     }
 
     BackupHeader withDataBytes(long bytes) {
-        return new BackupHeader(timeMillis, clusterName, id, incarnation, address, snapshot, bytes, lastIndex, kind);
+        return new BackupHeader(
+                timeMillis, clusterName, id, incarnation, address, snapshot, bytes, lastIndex, kind, schema);
     }
 
     BackupHeader endingAt(long index) {
-        return new BackupHeader(timeMillis, clusterName, id, incarnation, address, snapshot, dataBytes, index, kind);
+        return new BackupHeader(
+                timeMillis, clusterName, id, incarnation, address, snapshot, dataBytes, index, kind, schema);
     }
 
     byte[] encode() {
@@ -104,7 +115,8 @@ public record BackupHeader(
                 snapshot,
                 in.int64("dataBytes"),
                 in.int64("last"),
-                ApplicationKindCompatibility.NONE);
+                ApplicationKindCompatibility.NONE,
+                WriterSchema.UNKNOWN);
         in.end("head");
         ByteReader.require(head.dataBytes >= 0, "dataBytes", head.dataBytes + " must not be less than 0");
         ByteReader.require(

@@ -27,6 +27,9 @@ public final class BackupSender implements AutoCloseable {
     /** The session number in a client's first request, which starts a backup. */
     public static final long BEGIN = 0;
 
+    /** The session number that asks for the schema of the data. Older releases refuse it as an expired session. */
+    public static final long SCHEMA = 2;
+
     /** The size of every chunk except the last. All versions use this size. */
     public static final int PIECE_BYTES = 1 << 20;
 
@@ -83,6 +86,10 @@ public final class BackupSender implements AutoCloseable {
         long number = in.int64("session");
         long leftNanos = in.int64("leftNanos");
         in.end("request");
+        if (number == SCHEMA) {
+            responder.answer(source == null ? new byte[0] : source.schema().encode());
+            return;
+        }
         if (number != BEGIN) {
             worker.execute(() -> sendNextPiece(number, responder));
             return;
@@ -105,7 +112,7 @@ public final class BackupSender implements AutoCloseable {
                     + " backups already: ask another member, or retry later");
             return;
         }
-        // Choose a new ID for this backup transfer. Make it odd, so that it never equals the reserved value BEGIN.
+        // Choose a new ID for this backup transfer. Make it odd, so that it never equals BEGIN or SCHEMA.
         lastNumber = Math.max(lastNumber + 1, clock.nanoTime()) | 1;
         keepOpen(lastNumber, opened.source(), opened.source().data());
         responder.answer(

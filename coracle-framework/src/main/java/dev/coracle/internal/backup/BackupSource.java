@@ -4,6 +4,7 @@ import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.GroupMemberIdentity;
 import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.records.WriterSchema;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -38,6 +39,7 @@ public final class BackupSource implements AutoCloseable {
 
     private final SnapshotTaker snapshots;
     private final Opener opener;
+    private final Supplier<WriterSchema> schema;
     private final GroupMemberIdentity identity;
     private final Supplier<String> address;
     private final Clock clock;
@@ -54,12 +56,14 @@ public final class BackupSource implements AutoCloseable {
     public BackupSource(
             SnapshotTaker snapshots,
             Opener opener,
+            Supplier<WriterSchema> schema,
             GroupMemberIdentity identity,
             Supplier<String> address,
             Clock clock,
             World.Worker worker) {
         this.snapshots = snapshots;
         this.opener = opener;
+        this.schema = schema;
         this.identity = identity;
         this.address = address;
         this.clock = clock;
@@ -100,10 +104,14 @@ public final class BackupSource implements AutoCloseable {
             SnapshotStore.Source source = opener.open(snapshot);
             BackupHeader head = BackupHeader.of(
                     clock.timeMillis(), identity, address.get(), snapshot, source.size(), snapshot.index());
-            reply.done(new Opened(head, source));
+            reply.done(new Opened(head.withSchema(schema()), source));
         } catch (StorageException e) {
             unreadable.accept(e);
         }
+    }
+
+    WriterSchema schema() {
+        return schema.get();
     }
 
     private void drain() {

@@ -55,7 +55,7 @@ public final class ConsistentBackupSender implements AutoCloseable {
 
         /**
          * The index of the last log entry to send. The backup then ends with one synthetic entry, which records the
-         * minimum version that the hosts require.
+         * minimum version that the hosts require, and possibly with a {@link BackupSchemaEntry}.
          */
         long last;
 
@@ -261,7 +261,7 @@ public final class ConsistentBackupSender implements AutoCloseable {
             // earlier, the number could be lower than the one in the snapshot.
             reply.done(markOf(source)
                     .rest(snapshot.head()
-                            .endingAt(snapshot.head().lastIndex() + 1)
+                            .endingAt(snapshot.head().lastIndex() + syntheticEntries(snapshot))
                             .encode())
                     .toByteArray());
         };
@@ -271,6 +271,10 @@ public final class ConsistentBackupSender implements AutoCloseable {
                         ReplyCallbackFactory.of(onOpened, onFailure),
                         unreadable -> onFailure.accept(
                                 ReplyCallbackFactory.refused(String.valueOf(unreadable.getMessage()))));
+    }
+
+    private static int syntheticEntries(BackupSource.Opened snapshot) {
+        return snapshot.head().schema().hasCodecs() ? 2 : 1;
     }
 
     private static ByteWriter markOf(ConsistentBackupSource source) {
@@ -304,7 +308,7 @@ public final class ConsistentBackupSender implements AutoCloseable {
                             : effects.lastIndexBefore(mark);
                     if (last.isPresent()) {
                         part.last = last.getAsLong();
-                        reply.done(ByteWriter.bytesOf(part.last + 1));
+                        reply.done(ByteWriter.bytesOf(part.last + syntheticEntries(part.snapshot)));
                     } else {
                         reply.failed(ReplyCallbackFactory.refused(
                                 "its effects have just been enabled, or its replica has received a snapshot"));
@@ -333,6 +337,12 @@ public final class ConsistentBackupSender implements AutoCloseable {
             byte[] data =
                     new EntryEnvelope.RequireVersion(part.source.required().get()).encode();
             out.bytes(EtcdCodec.INSTANCE.entries().encode(new Entry(part.term, part.first++, EntryType.NORMAL, data)));
+            if (part.snapshot.head().schema().hasCodecs()) {
+                out.bytes(EtcdCodec.INSTANCE
+                        .entries()
+                        .encode(BackupSchemaEntry.of(
+                                part.term, part.first++, part.snapshot.head().schema())));
+            }
         }
         return out.toByteArray();
     }

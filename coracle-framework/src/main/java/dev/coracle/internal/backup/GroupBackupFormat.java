@@ -4,6 +4,7 @@ import dev.coracle.codec.CodecException;
 import dev.coracle.codec.EtcdCodec;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.records.WriterSchema;
 import dev.coracle.internal.state.SkippedEntryFlag;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.ConfState;
@@ -27,7 +28,7 @@ import java.util.zip.CheckedOutputStream;
  * Reads and writes the backup format of a single group. A backup consists of a magic number, a version, a
  * length-prefixed {@link BackupHeader}, the snapshot data, the length-prefixed entries that follow the snapshot, and a
  * CRC-32C of all of that. The length-prefixed cluster kind and a second CRC-32C may follow. Older versions do not read
- * that far.
+ * that far. The last entry may be a {@link BackupSchemaEntry}.
  */
 public final class GroupBackupFormat {
     /** The magic number that starts a backup, which is "CoraBack" in ASCII. */
@@ -69,14 +70,23 @@ public final class GroupBackupFormat {
         DataOutputStream out = new DataOutputStream(checked);
         out.writeLong(MAGIC);
         out.writeInt(VERSION);
-        byte[] header = head.encode();
+        boolean hasSchema = head.schema().hasCodecs();
+        byte[] header = head.endingAt(head.lastIndex() + (hasSchema ? 1 : 0)).encode();
         header[0] = head.kind().isEmpty() ? 0 : KIND_FOLLOWS;
         writePiece(header, out);
         long copied = data.transferTo(out);
         if (copied != head.dataBytes()) {
             throw new IOException("the snapshot has " + copied + " bytes instead of " + head.dataBytes());
         }
-        entries.forEach(entry -> writePiece(EtcdCodec.INSTANCE.entries().encode(entry), out));
+        long[] term = {head.snapshot().term()};
+        EntrySink sink = entry -> {
+            term[0] = entry.term();
+            writePiece(EtcdCodec.INSTANCE.entries().encode(entry), out);
+        };
+        entries.forEach(sink);
+        if (hasSchema) {
+            sink.accept(BackupSchemaEntry.of(term[0], head.lastIndex() + 1, head.schema()));
+        }
         out.writeInt((int) checked.getChecksum().getValue());
         if (!head.kind().isEmpty()) {
             writePiece(head.kind().getBytes(StandardCharsets.UTF_8), out);
@@ -99,7 +109,8 @@ public final class GroupBackupFormat {
                             new SnapshotMetadata(0, 0, ConfState.EMPTY),
                             0,
                             0,
-                            ApplicationKindCompatibility.NONE),
+                            ApplicationKindCompatibility.NONE,
+                            WriterSchema.UNKNOWN),
                     InputStream.nullInputStream(),
                     sink -> {},
                     out);
@@ -163,8 +174,7 @@ public final class GroupBackupFormat {
         }
 
         /**
-         * Returns the backup's header. The header's {@code kind} field is stored at the end of the backup, so it is set
-         * only after {@link #readEntries}.
+         * Returns the backup's header. Its kind and schema are stored at the end of the backup, so they and the last index are final only after {@link #readEntries}.
          */
         public BackupHeader head() {
             return head;
@@ -214,7 +224,12 @@ public final class GroupBackupFormat {
                             + Long.toUnsignedString(entry.term()) + " was found instead of entry " + index);
                 }
                 term = entry.term();
-                sink.accept(entry);
+                WriterSchema schema = index == head.lastIndex() ? BackupSchemaEntry.schemaIn(entry) : null;
+                if (schema == null) {
+                    sink.accept(entry);
+                } else {
+                    head = head.endingAt(index - 1).withSchema(schema);
+                }
             }
             verifyChecksum();
             if (kindFollows) {

@@ -16,6 +16,7 @@ import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.checkpoint.CheckpointDirectories;
 import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
 import dev.coracle.internal.directory.ClusterIds;
+import dev.coracle.internal.directory.CodecSchemaFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.VerifiedLogRangeFile;
 import dev.coracle.internal.settings.CompatibilityVersion;
@@ -310,6 +311,8 @@ public final class HostBackupRestorer {
             RestoredLogSummary.Snapshots store = RestoredLogSummary.Snapshots.of(snapshots, log);
             RestoredLogSummary restored =
                     group.fill(reader, metadata.name(), traits, small == null ? store : small.beforeSnapshot(store));
+            CodecSchemaFile.writeRestored(
+                    world.disk(), files.directoryOf(key), reader.head().schema());
             VerifiedLogRangeFile.ofReplica(world.disk(), files.directoryOf(key)).replace(agreed.range());
             EntryId last = found(
                     log, restored.last(), reader.head(), Bytes.EMPTY, CompatibilityVersion.ofHosts(traits.onDisk()));

@@ -45,7 +45,12 @@ public enum RestoreStep {
      * Asks a host for its wall-clock time, and for the cluster ID and term of each of its replicas. The older release
      * built from commit 4d560711 does not support this step.
      */
-    TERMS;
+    TERMS,
+    /**
+     * Sends the schema of an uploaded log. The host discards the log if its application would misread it. Older
+     * releases do not know this step.
+     */
+    SCHEMA;
 
     /**
      * A client's request to restore groups from a backup.

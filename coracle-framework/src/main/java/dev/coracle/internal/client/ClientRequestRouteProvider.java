@@ -6,6 +6,7 @@ import dev.coracle.World;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.future.RequestPromise;
+import dev.coracle.internal.records.ClientSchema;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RequestEntryPoint;
 import dev.coracle.internal.request.RequestRetryQueue;
@@ -63,6 +64,12 @@ public final class ClientRequestRouteProvider implements RequestEntryPoint {
      * {@code worker}.
      */
     public ClientRequestRouteProvider(Options options, World world, Caller caller, World.Worker worker) {
+        this(options, world, caller, worker, ClientSchema.NONE);
+    }
+
+    /** Creates an instance that compares the given schema with each leader's. */
+    public ClientRequestRouteProvider(
+            Options options, World world, Caller caller, World.Worker worker, ClientSchema schema) {
         this.caller = caller;
         this.worker = worker;
         Clock clock = world.clock();
@@ -87,7 +94,8 @@ public final class ClientRequestRouteProvider implements RequestEntryPoint {
                     locator,
                     new ClientGroupLocator(StoreLeaderLocator.GROUP, cluster, peers, lookups, parked));
         }
-        route = new RemoteRequestRouter(sender, locator, parked, ResultDecoder.AT_ONCE, RemoteRequestRouter.Limit.NONE);
+        route = new RemoteRequestRouter(
+                sender, locator, parked, ResultDecoder.AT_ONCE, RemoteRequestRouter.Limit.NONE, schema);
     }
 
     public ClientClusterMembershipTracker cluster() {

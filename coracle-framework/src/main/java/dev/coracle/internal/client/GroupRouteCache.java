@@ -10,6 +10,7 @@ import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.future.RequestPromise;
+import dev.coracle.internal.records.ClientSchema;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RequestEntryPoint;
@@ -149,8 +150,8 @@ public final class GroupRouteCache {
     }
 
     /** Returns the client-side state for a group, which may be a shard. Does not contact any host. */
-    public Group group(String name, GroupTypeSettings<?, ?, ?> type) {
-        return group(name, type, "", 0);
+    public Group group(String name, GroupTypeSettings<?, ?, ?> type, ClientSchema schema) {
+        return group(name, type, "", 0, schema);
     }
 
     /**
@@ -159,7 +160,7 @@ public final class GroupRouteCache {
      */
     PendingRequestTracker forOperator(GroupMetadata group) {
         ExpectedGroupDescriptor any = new ExpectedGroupDescriptor(
-                group.name(), group.traits().type(), ApplicationKindCompatibility.NONE, "", 0);
+                group.name(), group.traits().type(), ApplicationKindCompatibility.NONE, "", 0, ClientSchema.NONE);
         synchronized (groups) {
             return current(any, 0, RequestTraceFactory.NONE, known -> known.precedes(group)).requests;
         }
@@ -169,8 +170,8 @@ public final class GroupRouteCache {
      * Returns the client-side state for a shard, without contacting any host. Requests to the shard are refused unless
      * its shard set has the given size.
      */
-    public Group shard(String name, GroupTypeSettings<?, ?, ?> type, String set, int shards) {
-        return group(name, type, set, shards);
+    public Group shard(String name, GroupTypeSettings<?, ?, ?> type, String set, int shards, ClientSchema schema) {
+        return group(name, type, set, shards, schema);
     }
 
     /**
@@ -179,7 +180,7 @@ public final class GroupRouteCache {
      * @throws RaftException if there is no such shard set of this type, or if no host responds in time
      */
     public int countShards(String set, GroupTypeSettings<?, ?, ?> type) {
-        Group first = group(GroupNames.shard(set, 0), type, set, 0);
+        Group first = group(GroupNames.shard(set, 0), type, set, 0, ClientSchema.NONE);
         try {
             first.requests.sendVoid(new LocateGroupTask()).join();
         } catch (CompletionException e) {
@@ -188,9 +189,9 @@ public final class GroupRouteCache {
         return first.locator.shards();
     }
 
-    private Group group(String name, GroupTypeSettings<?, ?, ?> type, String set, int shards) {
+    private Group group(String name, GroupTypeSettings<?, ?, ?> type, String set, int shards, ClientSchema schema) {
         ExpectedGroupDescriptor expected =
-                new ExpectedGroupDescriptor(name, type.name(), type.template().kind, set, shards);
+                new ExpectedGroupDescriptor(name, type.name(), type.template().kind, set, shards, schema);
         RequestTraceFactory traces = new RequestTraceFactory(type.template().requestObserverOr(observer), name);
         synchronized (groups) {
             return current(expected, type.template().maxEntryBytes, traces, known -> false);
@@ -253,7 +254,8 @@ public final class GroupRouteCache {
                 locator,
                 parked,
                 ResultDecoder.in(new SerializationWorkQueue(sender.codecs(), timer), sender.clock()),
-                new RemoteRequestRouter.Limit(calls.open(RemoteRequestRouter.Limit.CALL_UNITS), expected.name()));
+                new RemoteRequestRouter.Limit(calls.open(RemoteRequestRouter.Limit.CALL_UNITS), expected.name()),
+                expected.schema());
         PendingRequestTracker requests = new PendingRequestTracker(
                 new Origin(route, locator, root.callbacks),
                 Long.MAX_VALUE,

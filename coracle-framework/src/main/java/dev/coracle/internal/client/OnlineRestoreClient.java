@@ -21,10 +21,12 @@ import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.GroupRestorePlan;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.client.ClientClusterMembershipTracker.MembersReply;
+import dev.coracle.internal.records.WriterSchema;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.GroupLocations;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.version.RaiseMinimumVersionTask;
 import dev.coracle.node.StorageException;
@@ -37,6 +39,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -69,6 +72,7 @@ public final class OnlineRestoreClient {
     private final RestoredGroupFirstTermSelector terms;
     private final OldReplicaShutdownWaiter replaced;
     private long renewedNanos;
+    private Set<String> acceptedShapes = Set.of();
 
     /** Prepares a restore by fetching the list of hosts. */
     public OnlineRestoreClient(MemberAdminClient calls, PendingRequestTracker root, World world) throws IOException {
@@ -79,6 +83,11 @@ public final class OnlineRestoreClient {
         terms = new RestoredGroupFirstTermSelector(calls, hosts, world);
         replaced = new OldReplicaShutdownWaiter(calls, hosts);
         renewedNanos = world.clock().nanoTime();
+    }
+
+    /** Lets the hosts accept the changes with the given IDs between a backup's records and their own. */
+    public void acceptShapes(Set<String> ids) {
+        acceptedShapes = ids;
     }
 
     /** Returns the declaration of an existing group. For a shard, returns the declaration of its shard set. */
@@ -240,11 +249,31 @@ public final class OnlineRestoreClient {
             group.release(release, restored, restorePlan.group(), last, restorePlan.clusterId());
         }
         sender.end();
+        sendSchema(restorePlan, traits.type(), reader.head().schema());
         restored.lastEventOf(
                         restorePlan.group(),
                         plan.foundings().stream().map(GroupRestorePlan::group).toList())
                 .ifPresent(lastEvents::add);
         return restored.required();
+    }
+
+    private void sendSchema(GroupRestorePlan plan, String type, WriterSchema schema) throws IOException {
+        if (schema.hasCodecs()) {
+            try {
+                call(
+                        plan.host(),
+                        RestoreStep.SCHEMA
+                                .to(plan.host())
+                                .int64(plan.seed().key())
+                                .text(type)
+                                .rest(schema.withAccepted(acceptedShapes).encode()));
+            } catch (IOException e) {
+                // A host of an older release does not know the step, and checks nothing.
+                if (!RpcClientUtils.isUnknownKind(CallKind.RESTORE, String.valueOf(e.getMessage()))) {
+                    throw e;
+                }
+            }
+        }
     }
 
     private void renewIfDue() throws IOException {

@@ -1,6 +1,7 @@
 package dev.coracle.internal.client;
 
 import dev.coracle.internal.base.ApplicationKindCompatibility;
+import dev.coracle.internal.records.ClientSchema;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.route.LeaderLocator;
 import dev.coracle.internal.route.RequestDestination;
@@ -21,7 +22,8 @@ record StoreLeaderLocator(ClientClusterMembershipTracker cluster, LeaderLocator 
             ApplicationKindCompatibility.STORE,
             ApplicationKindCompatibility.STORE,
             "",
-            0);
+            0,
+            ClientSchema.NONE);
 
     private boolean isHosted() {
         return cluster.kind().equals(ApplicationKindCompatibility.HOST);

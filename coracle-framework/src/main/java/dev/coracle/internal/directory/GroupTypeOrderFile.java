@@ -24,7 +24,7 @@ final class GroupTypeOrderFile {
     private final Set<String> laterTypes = new HashSet<>();
 
     GroupTypeOrderFile(Disk disk, DataDirectory directory, Set<String> types) throws StorageException {
-        file = new SchemaFileIo(disk, directory, "types");
+        file = new SchemaFileIo(disk, directory.path(), "types");
         try {
             byte[] content = directory.holdsAnyLog() ? file.read() : null;
             if (content != null) {

@@ -3,10 +3,13 @@ package dev.coracle.internal.directory;
 import dev.coracle.StartException;
 import dev.coracle.effects.SchemaRecordingStateMachine;
 import dev.coracle.effects.Topic;
+import dev.coracle.internal.records.SchemaChanges;
+import dev.coracle.internal.records.WriterSchema;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -47,12 +50,18 @@ public final class GroupTypeSchemaFiles {
         List<String> problems = new ArrayList<>();
         for (Map.Entry<String, MemberConfiguration<?, ?, ?>> entry : new TreeMap<>(samples).entrySet()) {
             String type = entry.getKey();
-            SchemaFileIo shape = SchemaFileIo.ofType(disk, directory, CodecSchemaFile.NAME, type);
-            CodecSchemaFile file = new CodecSchemaFile(shape, shape);
+            SchemaFileIo shape = SchemaFileIo.ofType(disk, directory.path(), CodecSchemaFile.NAME, type);
+            CodecSchemaFile file = new CodecSchemaFile(directory, shape, shape, null);
             if (entry.getValue().machine instanceof SchemaRecordingStateMachine machine) {
-                file = new CodecSchemaFile(SchemaFileIo.ofType(disk, directory, "codecs", type), shape);
+                file = new CodecSchemaFile(
+                        directory, SchemaFileIo.ofType(disk, directory.path(), "codecs", type), shape, null);
                 Store store = new Store(
-                        SchemaFileIo.ofType(disk, directory, "schemas", type), shape, file, entry.getValue(), id);
+                        SchemaFileIo.ofType(disk, directory.path(), "schemas", type),
+                        shape,
+                        file,
+                        directory.holdsAnyLog(),
+                        entry.getValue(),
+                        id);
                 stores.put(type, store);
                 machine.setSchemaStore(store);
                 problems.add(machine.startProblem(directory.member().floor().level()));
@@ -88,8 +97,48 @@ public final class GroupTypeSchemaFiles {
         return order.isRolledBack(type);
     }
 
-    public void onUndecodableData(String type) {
-        Objects.requireNonNull(codecs.get(type)).onUndecodableData();
+    /** Returns the schema file of a replica of the given type, which has yet to be checked. */
+    public CodecSchemaFile forReplica(String type, Path replica) {
+        return Objects.requireNonNull(codecs.get(type)).forReplica(replica);
+    }
+
+    /** Returns the IDs of the changes that this host accepts for a type, which it may lack. */
+    public Set<String> accepted(String type) {
+        CodecSchemaFile file = codecs.get(type);
+        return file == null ? Set.of() : file.accepted();
+    }
+
+    /** Returns this host's schema of a type, which is unknown if the host lacks the type. */
+    public WriterSchema served(String type) {
+        CodecSchemaFile file = codecs.get(type);
+        return file == null ? WriterSchema.UNKNOWN : file.served();
+    }
+
+    /** Returns why this host's application would misread a backup of the given type, or null if it would not. */
+    public @Nullable String refusal(String type, WriterSchema backup) {
+        CodecSchemaFile file = codecs.get(type);
+        if (file == null || stores.containsKey(type)) {
+            return null;
+        }
+        SchemaChanges changes = SchemaChanges.of(
+                        backup.declared(), file.served().declared())
+                .without(backup.acceptedWith(file.accepted()));
+        return changes.isEmpty()
+                ? null
+                : changes.refusal("the backup", "the restore's acceptCodecShape", backup.accepted());
+    }
+
+    /** Reads the schema of a stopped host's replica for a backup. */
+    static WriterSchema readStopped(Disk disk, Path host, String type, Path replica) throws IOException {
+        if (disk.exists(SchemaFileIo.ofType(disk, host, "codecs", type).path())) {
+            // The type's data has its own schemas.
+            return WriterSchema.UNKNOWN;
+        }
+        WriterSchema own = CodecSchemaFile.readStopped(disk, replica);
+        return own.declared().codecs().isEmpty()
+                ? CodecSchemaFile.read(SchemaFileIo.ofType(disk, host, CodecSchemaFile.NAME, type))
+                        .withSnapshots(own.snapshots())
+                : own;
     }
 
     /**
@@ -125,6 +174,7 @@ public final class GroupTypeSchemaFiles {
                 SchemaFileIo file,
                 SchemaFileIo shape,
                 CodecSchemaFile codecs,
+                boolean hasData,
                 MemberConfiguration<?, ?, ?> settings,
                 String id)
                 throws StorageException {
@@ -137,10 +187,10 @@ public final class GroupTypeSchemaFiles {
             try {
                 // Ignore leftover schema files if the directory has no log, because the data that they describe is
                 // gone.
-                boolean hasData = file.directory().holdsAnyLog();
+
                 legacyShape = hasData ? shape.read() : null;
                 content = hasData ? file.read() : null;
-                changedTopics = hasData ? codecs.changedTopics(topics, settings) : Set.of();
+                changedTopics = hasData ? codecs.changedTopics(topics) : Set.of();
             } catch (IOException e) {
                 throw ClusterIdentityFile.ioFailure("read", file.path(), e);
             }

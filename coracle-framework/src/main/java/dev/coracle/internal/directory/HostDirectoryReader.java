@@ -7,6 +7,7 @@ import dev.coracle.internal.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.records.WriterSchema;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.state.EntryEnvelope;
@@ -156,6 +157,12 @@ public final class HostDirectoryReader {
             throw new IllegalArgumentException(noSuchGroup(group));
         }
         return replica;
+    }
+
+    /** Reads the schema of a group's data. */
+    public WriterSchema schemaOf(Disk disk, String group) throws IOException {
+        return GroupTypeSchemaFiles.readStopped(
+                disk, directory, metadata(group).traits().type(), directoryOf(group));
     }
 
     public Path directoryOf(String group) {

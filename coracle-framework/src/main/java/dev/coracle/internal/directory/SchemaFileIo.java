@@ -12,7 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Reads and atomically replaces a file in the data directory that records the application's schemas. */
-record SchemaFileIo(Disk disk, DataDirectory directory, String name) {
+record SchemaFileIo(Disk disk, Path directory, String name) {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     /** The maximum file size, which is far more than any application's schema needs. */
@@ -23,14 +23,14 @@ record SchemaFileIo(Disk disk, DataDirectory directory, String name) {
      * are escaped, because a file system may ignore case, and a name that ends in {@code .tmp} would clash with another
      * type's temporary file.
      */
-    static SchemaFileIo ofType(Disk disk, DataDirectory directory, String prefix, String type) {
+    static SchemaFileIo ofType(Disk disk, Path directory, String prefix, String type) {
         String escaped =
                 type.replaceAll("[A-Z]", "!$0").toLowerCase(Locale.ROOT).replace('.', '+');
         return new SchemaFileIo(disk, directory, prefix + "-" + escaped);
     }
 
     Path path() {
-        return directory.path().resolve(name);
+        return directory.resolve(name);
     }
 
     /** Returns the file's content, or null if the file does not exist. */
@@ -50,19 +50,26 @@ record SchemaFileIo(Disk disk, DataDirectory directory, String name) {
      * the next start.
      */
     void write(byte[] bytes) {
-        Path temporary = directory.path().resolve(name + ".tmp");
         try {
-            try (DiskFile file = disk.open(temporary, Disk.Mode.CREATE_OR_TRUNCATE)) {
-                file.write(ByteBuffer.wrap(bytes), 0);
-                file.sync();
-            }
-            disk.rename(temporary, path());
-            disk.syncDirectory(directory.path());
+            writeOrThrow(bytes);
         } catch (IOException e) {
             LOG.warn(
                     "{} cannot be written, so the next start may miss a change of record types: {}",
                     path(),
                     e.toString());
         }
+    }
+
+    void writeOrThrow(byte[] bytes) throws IOException {
+        Path temporary = directory.resolve(name + ".tmp");
+        if (!disk.exists(directory)) {
+            disk.createDurably(directory);
+        }
+        try (DiskFile file = disk.open(temporary, Disk.Mode.CREATE_OR_TRUNCATE)) {
+            file.write(ByteBuffer.wrap(bytes), 0);
+            file.sync();
+        }
+        disk.rename(temporary, path());
+        disk.syncDirectory(directory);
     }
 }

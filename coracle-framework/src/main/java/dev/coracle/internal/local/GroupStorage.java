@@ -3,6 +3,7 @@ package dev.coracle.internal.local;
 import dev.coracle.StateMachine;
 import dev.coracle.internal.checkpoint.DiskStateMachineLifecycle;
 import dev.coracle.internal.effects.state.ChecksumVerificationProgressFile;
+import dev.coracle.internal.state.MemberSchemaStore;
 import dev.coracle.internal.state.SkippedEntryMarkerFiles;
 import dev.coracle.node.StorageException;
 import java.util.concurrent.CompletableFuture;
@@ -54,8 +55,8 @@ public interface GroupStorage {
     /** Durably records that the member has left its group. */
     void markLeft() throws StorageException;
 
-    /** Called when the application's codecs fail to decode an entry or a snapshot. */
-    void onUndecodableData();
+    /** Returns the stored schema of the member's data, which has been checked against the application. */
+    MemberSchemaStore schemaFile();
 
     /**
      * Keeps the files locked after the member has stopped, until {@code released} completes. A hung state machine may

@@ -15,6 +15,8 @@ import dev.coracle.internal.effects.leader.ChecksumMismatchResolver;
 import dev.coracle.internal.effects.leader.ClockSkewMonitor;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.MembershipAndLeaderTracker;
+import dev.coracle.internal.records.NewerValueException;
+import dev.coracle.internal.request.CommandSchemaGate;
 import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.ClusterIdentity;
@@ -42,6 +44,7 @@ public final class GroupRpcDispatcher {
     private final DeferredRaftNodeReference node;
     private final MembershipAndLeaderTracker view;
     private final LeaderTaskRpcHandler<?, ?> tasks;
+    private final CommandSchemaGate schemas;
     private final MemberStatusProvider localStatus;
     private final SnapshotTaker snapshots;
     private final LocalStateDigester digest;
@@ -56,6 +59,7 @@ public final class GroupRpcDispatcher {
             DeferredRaftNodeReference node,
             MembershipAndLeaderTracker view,
             LeaderTaskRpcHandler<?, ?> tasks,
+            CommandSchemaGate schemas,
             MemberStatusProvider localStatus,
             SnapshotTaker snapshots,
             LocalStateDigester digest,
@@ -68,6 +72,7 @@ public final class GroupRpcDispatcher {
         this.node = node;
         this.view = view;
         this.tasks = tasks;
+        this.schemas = schemas;
         this.localStatus = localStatus;
         this.snapshots = snapshots;
         this.digest = digest;
@@ -90,6 +95,9 @@ public final class GroupRpcDispatcher {
         } catch (CommandRefusedException e) {
             responder.answer(LeaderTaskCodec.failure(
                     ReplyCallbackFactory.failure(Failure.Kind.COMMAND_REFUSED, e.getMessage())));
+        } catch (NewerValueException e) {
+            responder.answer(
+                    LeaderTaskCodec.failure(CommandSchemaGate.refusal(MemberIds.nameOf(node.id()), e.getMessage())));
         } catch (MalformedException | IllegalArgumentException e) {
             refuse(kind, e, responder);
         }
@@ -102,6 +110,7 @@ public final class GroupRpcDispatcher {
             case AGREEMENT -> whenApplied(in, responder, () -> responder.answer(mismatches.answer()));
             case SNAPSHOT -> withDeadline(in, responder, deadlineNanos -> snapshot(deadlineNanos, responder));
             case TRY_PIN -> withDeadline(in, responder, deadlineNanos -> tryPin(deadlineNanos, responder));
+            case EXCHANGE_SCHEMA -> schemas.handle(in, responder);
             case MEMBERS -> members(responder);
             case TIME -> responder.answer(clocks.answer());
             case STATUS -> {

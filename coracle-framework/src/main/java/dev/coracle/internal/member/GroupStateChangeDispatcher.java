@@ -33,6 +33,7 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
     private final SuccessorFinder successors;
     private final PendingLearnerPromotions joiners;
     private final ListenerNotifier listeners;
+    private final SchemaComponents schemas;
     private final World.Worker worker;
     private final Clock clock;
     private final MemberLogger log;
@@ -57,6 +58,7 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
             SuccessorFinder successors,
             PendingLearnerPromotions joiners,
             ListenerNotifier listeners,
+            SchemaComponents schemas,
             World.Worker worker,
             Clock clock,
             MemberLogger log) {
@@ -71,6 +73,7 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
         this.successors = successors;
         this.joiners = joiners;
         this.listeners = listeners;
+        this.schemas = schemas;
         this.worker = worker;
         this.clock = clock;
     }
@@ -108,6 +111,7 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
                 protocol.get().leaderChanged(leader);
                 route.parked().wakeAll();
                 protocol.get().announce();
+                schemas.onLeader(leader);
             }
         });
     }

@@ -38,6 +38,7 @@ import dev.coracle.internal.membership.RoleChangeTask;
 import dev.coracle.internal.membership.TransferLeadershipTask;
 import dev.coracle.internal.records.NullableCodec;
 import dev.coracle.internal.request.FetchResultSchemaTask;
+import dev.coracle.internal.request.FetchSchemaTask;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.request.LeaderTaskContext;
@@ -91,6 +92,7 @@ final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
     private final Supplier<@Nullable LeaderTaskContext> context;
     private final MemberToLeaderRequestRouter route;
     private final CommandVersionGate gate;
+    private final SchemaComponents schemas;
     private final QueryRunner<C, R> queries;
     private final @Nullable DecidingStateMachineRunner<C, R> decisions;
     private final InterGroupMessageReceiver<?> messages;
@@ -103,6 +105,7 @@ final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
             Supplier<@Nullable LeaderTaskContext> context,
             MemberToLeaderRequestRouter route,
             CommandVersionGate gate,
+            SchemaComponents schemas,
             QueryRunner<C, R> queries,
             @Nullable DecidingStateMachineRunner<C, R> decisions,
             InterGroupMessageReceiver<?> messages,
@@ -114,6 +117,7 @@ final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
         this.context = context;
         this.route = route;
         this.gate = gate;
+        this.schemas = schemas;
         this.queries = queries;
         this.decisions = decisions;
         this.messages = messages;
@@ -226,7 +230,8 @@ final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
             case ADMINISTER_MACHINE ->
                 new StateMachineCallTask<>(
                         in.rest(), DecidingStateMachine.Mode.ADMINISTRATION, settings.results, decisions);
-            case RESULT_SHAPE -> new FetchResultSchemaTask(settings.results);
+            case RESULT_SHAPE ->
+                in.hasMore() ? new FetchSchemaTask(schemas.served()) : new FetchResultSchemaTask(settings.results);
             case ANNOUNCE -> AnnounceAddressTask.read(in);
             case REMOVE -> RemoveMemberTask.read(in);
             case REMOVE_LOST -> RemoveLostHostTask.read(in);

@@ -20,6 +20,7 @@ import dev.coracle.node.RestoreException;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.RawNode;
 import dev.coracle.raft.RoleName;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -135,6 +136,11 @@ public final class RaftNodeStarter {
      */
     public CompletableFuture<VoidResult> restored() {
         return restored;
+    }
+
+    /** Compares a joining member's schema with the leader's. A mismatch stops the member. The future never fails. */
+    public CompletableFuture<VoidResult> compareSchemas(List<String> addresses) {
+        return runner.schemas.beforeJoin(addresses);
     }
 
     /** Waits until the newest snapshot is restored, so that a failed restore fails the start. */

@@ -87,6 +87,11 @@ public final class LogBasedMembershipProtocol implements RootGroupMembershipProt
         return directory.member().isFirstMember();
     }
 
+    @Override
+    public int bootstrapEntries() {
+        return directory.member().firstMembers().size();
+    }
+
     private static List<Bootstrap.Peer> bootstrap(ClusterIdentityFile file) {
         List<Bootstrap.Peer> bootstrap = new ArrayList<>();
         boolean alone = file.firstMembers().size() == 1;

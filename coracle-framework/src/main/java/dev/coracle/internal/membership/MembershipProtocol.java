@@ -11,6 +11,11 @@ public interface MembershipProtocol {
     /** Applies the Raft node settings that this protocol requires. */
     void configure(NodeConfig.Builder config);
 
+    /** Returns the number of entries with which each initial member begins its log, one for each such member. */
+    default int bootstrapEntries() {
+        return 0;
+    }
+
     /** Returns whether this member has bootstrapped the group, alone or with others, rather than joined it. */
     boolean isFounder();
 

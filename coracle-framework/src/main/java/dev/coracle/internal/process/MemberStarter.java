@@ -216,6 +216,8 @@ final class MemberStarter {
         List<String> addresses = Stream.concat(members.otherAddresses().stream(), seedAddresses.stream())
                 .distinct()
                 .toList();
+        awaitUntil(nodeStart.compareSchemas(addresses), deadlineNanos);
+        nodeStart.requireRunning();
         CompletableFuture<VoidResult> accepted = protocol.join(directory.member(), addresses, deadlineNanos);
         // Also stop waiting if this member applies its own addition from the log, because the response to the join
         // request may be lost.

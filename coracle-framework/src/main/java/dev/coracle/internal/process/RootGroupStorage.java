@@ -33,7 +33,7 @@ record RootGroupStorage(
         MemberConfiguration<?, ?, ?> settings,
         World world,
         DataDirectory directory,
-        CodecSchemaFile shape,
+        CodecSchemaFile schemaFile,
         MultiGroupStartupHooks hosting)
         implements GroupStorage {
     /**
@@ -83,7 +83,7 @@ record RootGroupStorage(
 
     @Override
     public void markRunning(MemberStores stores, long term) throws StorageException {
-        shape.store();
+        schemaFile.store();
         ClusterIdentityFile.State state = directory.member().state();
         if (state == ClusterIdentityFile.State.NEW) {
             // The node may vote from now on, so record in the cluster file that it is no longer new. If a later start
@@ -129,11 +129,6 @@ record RootGroupStorage(
     @Override
     public void markLeft() throws StorageException {
         directory.change(file -> file.withState(ClusterIdentityFile.State.LEFT));
-    }
-
-    @Override
-    public void onUndecodableData() {
-        shape.onUndecodableData();
     }
 
     @Override

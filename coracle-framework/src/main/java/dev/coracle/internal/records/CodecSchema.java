@@ -2,12 +2,14 @@ package dev.coracle.internal.records;
 
 import dev.coracle.Codec;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HexFormat;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +22,12 @@ import org.jspecify.annotations.Nullable;
  *     that do not encode records are omitted
  */
 public record CodecSchema(List<Part> codecs, List<Type> types) {
+    public static final CodecSchema EMPTY = new CodecSchema(List.of(), List.of());
+
+    public static final String COMMANDS = "commands";
+    public static final String RESULTS = "results";
+    public static final String STATE = "state";
+
     static final String RECORD = "record";
     static final String SEALED = "sealed";
     static final String ENUM = "enum";
@@ -63,6 +71,11 @@ public record CodecSchema(List<Part> codecs, List<Type> types) {
         types.forEach(type -> type.parts().forEach(part -> Objects.checkIndex(part.type(), count)));
     }
 
+    /** Returns the schema of one codec, under the given name. */
+    public static CodecSchema of(String name, Codec<?> codec) {
+        return new CodecSchemaBuilder().add(name, codec).build();
+    }
+
     /** Returns the schema of a member's codecs for commands, results and state. */
     public static CodecSchema of(Codec<?> commands, Codec<?> results, @Nullable Codec<?> state) {
         return of(commands, results, state, Map.of());
@@ -76,16 +89,68 @@ public record CodecSchema(List<Part> codecs, List<Type> types) {
     public static CodecSchema of(
             Codec<?> commands, Codec<?> results, @Nullable Codec<?> state, Map<String, Codec<?>> further) {
         CodecSchemaBuilder builder = new CodecSchemaBuilder()
-                .add("commands", commands)
-                .add("results", results)
-                .add("state", state);
+                .add(COMMANDS, commands)
+                .add(RESULTS, results)
+                .add(STATE, state);
         new TreeMap<>(further).forEach(builder::add);
         return builder.build();
     }
 
-    /** Returns an ID for this schema, which is the same on all members that use the same types. */
-    public String id() {
-        return "shape-" + HexFormat.of().formatHex(encode(), 1, HEAD_BYTES);
+    /** Returns the schema of a client's codecs, or of those of a member that a client depends on. */
+    public CodecSchema forClients() {
+        // Clients add or remove the wrapper of nullable results themselves.
+        return new CodecSchema(
+                codecs.stream()
+                        .filter(part ->
+                                part.name().equals(COMMANDS) || part.name().equals(RESULTS))
+                        .map(part -> part.name().equals(RESULTS)
+                                        && typeOf(part).kind().equals(NULLABLE)
+                                ? new Part(RESULTS, typeOf(part).parts().get(0).type())
+                                : part)
+                        .toList(),
+                types);
+    }
+
+    public boolean has(String codec) {
+        return codecs.stream().anyMatch(part -> part.name().equals(codec));
+    }
+
+    Type typeOf(Part part) {
+        return types.get(part.type());
+    }
+
+    /** Returns the codecs with the wanted names, and only the types that they use. */
+    public CodecSchema select(Predicate<String> wanted) {
+        List<Part> kept =
+                codecs.stream().filter(part -> wanted.test(part.name())).toList();
+        return kept.size() == codecs.size() ? this : CodecSchemaMerger.of(EMPTY, new CodecSchema(kept, types));
+    }
+
+    /** Returns this schema with its codecs sorted by name, and its types in the order of their first use. */
+    CodecSchema canonical() {
+        List<Part> sorted =
+                codecs.stream().sorted(Comparator.comparing(Part::name)).toList();
+        return CodecSchemaMerger.of(EMPTY, new CodecSchema(sorted, types));
+    }
+
+    /** Returns this schema with the codecs of {@code other}, which replace those of the same names. */
+    public CodecSchema plus(CodecSchema other) {
+        if (other.codecs.isEmpty()) {
+            return this;
+        }
+        CodecSchema rest = select(name -> !other.has(name));
+        List<Part> allCodecs = new ArrayList<>(rest.codecs);
+        List<Type> allTypes = new ArrayList<>(rest.types);
+        allCodecs.addAll(shifted(other.codecs, rest.types.size()));
+        other.types.forEach(
+                type -> allTypes.add(new Type(type.kind(), type.name(), shifted(type.parts(), rest.types.size()))));
+        return new CodecSchema(allCodecs, allTypes);
+    }
+
+    private static List<Part> shifted(List<Part> parts, int offset) {
+        return parts.stream()
+                .map(part -> new Part(part.name(), part.type() + offset))
+                .toList();
     }
 
     public byte[] encode() {
@@ -110,7 +175,7 @@ public record CodecSchema(List<Part> codecs, List<Type> types) {
         return CODEC.decode(body);
     }
 
-    private static int checksum(byte[] bytes) {
+    static int checksum(byte[] bytes) {
         CRC32C checksum = new CRC32C();
         checksum.update(bytes);
         return (int) checksum.getValue();

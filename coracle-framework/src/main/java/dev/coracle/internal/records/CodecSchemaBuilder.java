@@ -29,6 +29,11 @@ final class CodecSchemaBuilder {
         return this;
     }
 
+    CodecSchemaBuilder addClass(String role, Class<?> type) {
+        codecs.add(new CodecSchema.Part(role, indexOf(ResolvedJavaType.of(type))));
+        return this;
+    }
+
     CodecSchema build() {
         return new CodecSchema(codecs, types);
     }

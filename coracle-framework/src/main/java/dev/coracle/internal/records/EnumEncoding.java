@@ -28,7 +28,7 @@ public final class EnumEncoding extends TypeEncoding.Reference {
     public Object constant(String name) {
         Object constant = constants.get(name);
         if (constant == null) {
-            throw new IllegalArgumentException(type.getSimpleName() + ": there is no constant " + name
+            throw new NewerValueException(type.getSimpleName() + ": there is no constant " + name
                     + ": update this node if a later version has it;"
                     + " a renamed or removed constant must be restored");
         }

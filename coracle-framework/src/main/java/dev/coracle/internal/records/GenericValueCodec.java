@@ -29,8 +29,15 @@ public final class GenericValueCodec implements Codec<@Nullable Object> {
     /** The encoding of each JDK type and enum, by its index in {@link #types}. Null for the other types. */
     private final @Nullable TypeEncoding[] scalars;
 
+    /** Whether a constant that the schema lacks fails the decoding. */
+    private final boolean checksConstants;
+
     public GenericValueCodec(byte[] shape) {
-        CodecSchema schema = CodecSchema.decode(shape);
+        this(CodecSchema.decode(shape), false);
+    }
+
+    GenericValueCodec(CodecSchema schema, boolean checksConstants) {
+        this.checksConstants = checksConstants;
         TypeEncodingResolver.require(schema.codecs().size() == 1, "shape: it must describe exactly one codec");
         types = schema.types();
         root = schema.codecs().get(0).type();
@@ -63,10 +70,14 @@ public final class GenericValueCodec implements Codec<@Nullable Object> {
 
     private @Nullable Object read(int index, BinaryValueReader in, int depth) {
         TypeEncodingResolver.require(depth <= MAX_DEPTH, "its values are nested too deeply");
-        if (scalars[index] != null) {
-            return scalars[index].read(in);
-        }
         CodecSchema.Type type = types.get(index);
+        if (scalars[index] != null) {
+            Object value = scalars[index].read(in);
+            if (checksConstants && type.kind().equals(CodecSchema.ENUM) && value instanceof String constant) {
+                var unused = permitted(type, constant);
+            }
+            return value;
+        }
         List<CodecSchema.Part> parts = type.parts();
         int size = in.size();
         if (size < 0) {

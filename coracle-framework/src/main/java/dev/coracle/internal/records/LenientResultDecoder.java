@@ -19,7 +19,7 @@ public final class LenientResultDecoder {
      * Signals that an encoded record has more components than the reader's record type. If the record is not the last
      * value in the input, the extra components can be skipped only with the writer's schema, which gives their types.
      */
-    static final class UnknownComponentsException extends IllegalArgumentException {
+    static final class UnknownComponentsException extends NewerValueException {
         private static final long serialVersionUID = 1;
 
         UnknownComponentsException(String text) {
@@ -52,13 +52,6 @@ public final class LenientResultDecoder {
      * retried with the schema of the codec that encoded the result.
      */
     public static boolean needsShape(Throwable failure) {
-        Throwable cause = failure;
-        for (int depth = 0; cause != null && depth <= 2 * BinaryValueWriter.MAX_DEPTH; depth++) {
-            if (cause instanceof UnknownComponentsException) {
-                return true;
-            }
-            cause = cause.getClass() == IllegalArgumentException.class ? cause.getCause() : null;
-        }
-        return false;
+        return NewerValueException.in(failure) instanceof UnknownComponentsException;
     }
 }

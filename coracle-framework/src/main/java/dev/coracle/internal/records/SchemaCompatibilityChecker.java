@@ -16,9 +16,24 @@ public final class SchemaCompatibilityChecker {
     /**
      * An incompatible schema change.
      *
-     * @param moved whether a record component has changed its position
+     * @param key the text from which the change's ID is computed. IDs are stored, so a rename's key must not change
      */
-    public record Change(String text, boolean moved) {}
+    public record Change(Kind kind, String text, String key) {
+        public enum Kind {
+            /** A record component has changed its position. */
+            MOVED,
+            /** A position has another name, so its component was either renamed or replaced. */
+            RENAMED,
+            /** A type's encoding has changed. */
+            RETYPED,
+            /** Permitted subtypes or constants were both added and removed. */
+            ALTERNATIVES
+        }
+
+        Change(Kind kind, String text) {
+            this(kind, text, text);
+        }
+    }
 
     private final CodecSchema before;
     private final CodecSchema after;
@@ -58,10 +73,10 @@ public final class SchemaCompatibilityChecker {
     }
 
     private void compare(String where, CodecSchema.Part oldPart, CodecSchema.Part newPart) {
-        CodecSchema.Type old = before.types().get(oldPart.type());
-        CodecSchema.Type now = after.types().get(newPart.type());
+        CodecSchema.Type old = before.typeOf(oldPart);
+        CodecSchema.Type now = after.typeOf(newPart);
         if (!old.kind().equals(now.kind())) {
-            changes.add(new Change(where + " changed from " + text(old) + " to " + text(now), false));
+            changes.add(new Change(Change.Kind.RETYPED, where + " changed from " + text(old) + " to " + text(now)));
         } else if (now.kind().equals(CodecSchema.RECORD)) {
             if (compared.add(List.of(oldPart.type(), newPart.type()))) {
                 compareComponents(old, now);
@@ -85,13 +100,24 @@ public final class SchemaCompatibilityChecker {
             String where = now.name() + "." + part.name();
             int position = oldNames.indexOf(part.name());
             if (position >= 0 && position != i) {
-                changes.add(new Change(where + " moved from position " + (position + 1) + " to " + (i + 1), true));
-            } else if (position < 0
-                    && i < oldNames.size()
-                    && old.parts().get(i).name().startsWith(CodecSchemaMerger.REMOVED)) {
-                changes.add(new Change(where + " is in the place of the removed " + oldNames.get(i), false));
+                changes.add(new Change(
+                        Change.Kind.MOVED, where + " moved from position " + (position + 1) + " to " + (i + 1)));
             } else if (i < oldNames.size()) {
-                compare(where, old.parts().get(i), part);
+                CodecSchema.Part oldPart = old.parts().get(i);
+                // If the old component has moved or had another type, that change is reported instead.
+                if (position < 0
+                        && !names(now.parts()).contains(oldNames.get(i))
+                        && before.typeOf(oldPart)
+                                .kind()
+                                .equals(after.typeOf(part).kind())) {
+                    String was = old.name() + "." + oldNames.get(i);
+                    String text = where + " is in the place of "
+                            + (oldPart.name().startsWith(CodecSchemaMerger.REMOVED) ? "the removed " : "")
+                            + oldNames.get(i);
+                    String key = i + " " + (was.compareTo(where) < 0 ? was + " " + where : where + " " + was);
+                    changes.add(new Change(Change.Kind.RENAMED, text, key));
+                }
+                compare(where, oldPart, part);
             }
         }
     }
@@ -106,7 +132,8 @@ public final class SchemaCompatibilityChecker {
         List<String> gained = namesOnlyIn(now, old);
         removed |= !lost.isEmpty();
         if (!lost.isEmpty() && !gained.isEmpty()) {
-            changes.add(new Change(where + ": " + text(now) + " has " + gained + " in place of " + lost, false));
+            changes.add(new Change(
+                    Change.Kind.ALTERNATIVES, where + ": " + text(now) + " has " + gained + " in place of " + lost));
         }
         compareByName(old.parts(), now.parts());
     }

@@ -50,7 +50,7 @@ final class SealedInterfaceEncoding extends TypeEncoding.Reference {
         String name = in.text(size);
         Permitted permitted = byName.get(name);
         if (permitted == null) {
-            throw new IllegalArgumentException(type.getSimpleName() + ": there is no type " + name
+            throw new NewerValueException(type.getSimpleName() + ": there is no type " + name
                     + ": update this node if a later version has it; a renamed or removed type must be restored");
         }
         Object value = permitted.type().read(in);

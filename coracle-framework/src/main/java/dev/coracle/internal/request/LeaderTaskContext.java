@@ -37,6 +37,7 @@ public record LeaderTaskContext(
         MembershipChangePolicy rules,
         NewMemberCompatibilityCheck newcomers,
         CommandAdmissionGate commands,
+        CommandSchemaGate schemas,
         @Nullable PausableLeaderBackgroundWork ownWork,
         GroupMemberIdentity identity,
         Caller caller,
@@ -54,10 +55,19 @@ public record LeaderTaskContext(
     private static final String REPLICATING = "StateReplicate";
 
     /**
-     * Proposes a command if the {@link CommandAdmissionGate} admits it. The command must already be encoded in its
+     * Proposes a command if the {@link CommandSchemaGate} and the {@link CommandAdmissionGate} admit it. The command must already be encoded in its
      * {@code EntryEnvelope}.
      */
     public void propose(
+            byte[] data, CommandAppendPreconditions needed, long deadlineNanos, Reply<@Nullable Object> reply) {
+        if (schemas.isOpen()) {
+            admit(data, needed, deadlineNanos, reply);
+        } else {
+            schemas.passEntry(data, deadlineNanos, reply, () -> admit(data, needed, deadlineNanos, reply));
+        }
+    }
+
+    private void admit(
             byte[] data, CommandAppendPreconditions needed, long deadlineNanos, Reply<@Nullable Object> reply) {
         commands.pass(
                 data,

@@ -8,6 +8,7 @@ import dev.coracle.transport.grpc.CallException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -78,6 +79,8 @@ public final class MonitoredPeer {
 
     private volatile boolean down;
 
+    private final AtomicInteger epoch = new AtomicInteger();
+
     // The following fields are accessed only by the timer thread.
     private long ticks;
     private int idleTicks;
@@ -123,6 +126,14 @@ public final class MonitoredPeer {
         return !down;
     }
 
+    /**
+     * Returns a number that changes whenever the peer may have restarted: after a broken connection, and after a time
+     * in which it was down or not monitored.
+     */
+    int epoch() {
+        return epoch.get();
+    }
+
     public boolean isDown() {
         return down;
     }
@@ -157,6 +168,9 @@ public final class MonitoredPeer {
      * the call, and say nothing about the peer.
      */
     void onFailedCall(Throwable error) {
+        if (RpcClientUtils.is(CallException.Kind.UNREACHABLE, error)) {
+            epoch.incrementAndGet();
+        }
         if (RpcClientUtils.isUntrusted(error) || RpcClientUtils.foundNoConnection(error)) {
             repliedSinceTick = false;
             markDown();
@@ -189,6 +203,7 @@ public final class MonitoredPeer {
 
     private void markDown() {
         if (!down) {
+            epoch.incrementAndGet();
             downSinceNanos = sender.clock().nanoTime();
             down = true;
         }
@@ -225,6 +240,7 @@ public final class MonitoredPeer {
             if (heard.isDone()) {
                 heard = new CompletableFuture<>();
             }
+            epoch.incrementAndGet();
             peers.onWatched(this, true);
             lastTickNanos = nowNanos;
             chain = next;

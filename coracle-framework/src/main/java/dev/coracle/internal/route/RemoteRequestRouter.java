@@ -1,6 +1,7 @@
 package dev.coracle.internal.route;
 
 import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.records.ClientSchema;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.ResultDecoder;
@@ -44,6 +45,7 @@ public final class RemoteRequestRouter extends LeaderRequestRouter {
     final Map<RetryingRequest<?>, Long> unknownIn = Collections.synchronizedMap(new WeakHashMap<>());
 
     private final LeaderLocator locator;
+    private final @Nullable ClientSchemaCheck schemas;
 
     /**
      * Creates the router for one group's requests.
@@ -55,13 +57,15 @@ public final class RemoteRequestRouter extends LeaderRequestRouter {
             LeaderLocator locator,
             RequestRetryQueue parked,
             ResultDecoder results,
-            Limit limit) {
+            Limit limit,
+            ClientSchema schema) {
         super(parked);
         this.sender = sender;
         this.locator = locator;
         this.results = results;
         this.limit = limit;
         terms = new FollowerTermAttacher(locator);
+        schemas = schema.isNone() ? null : new ClientSchemaCheck(this, schema);
     }
 
     @Override
@@ -98,7 +102,7 @@ public final class RemoteRequestRouter extends LeaderRequestRouter {
     public <T extends @Nullable Object> void send(RetryingRequest<T> attempt, long leftNanos) {
         long nowNanos = attempt.tryDeadlineNanos() - leftNanos;
         RequestDestination destination = locator.locate(attempt, nowNanos);
-        if (destination == null) {
+        if (destination == null || (schemas != null && !schemas.admits(attempt, destination))) {
             return;
         }
         long clusterId = destination.target().peer.clusterId;

@@ -84,13 +84,16 @@ public enum CallKind {
 
     /**
      * Returns the {@code CodecSchema} of the leader's results. A caller requests it after receiving a result with
-     * fields that the caller does not know.
+     * fields that the caller does not know. A longer request returns the schema of all codecs; see {@code FetchSchemaTask}.
      */
     RESULT_SHAPE(24, Role.CLIENT, Purpose.PRECONDITION),
     /** Runs a query like {@link #QUERY}, but lets the leader rely on its lease. */
     LEASE_QUERY(25, Role.CLIENT, Purpose.STATE_ACCESS),
     /** Runs a query like {@link #QUERY}. The request begins with the sender's {@link FollowerTerm}. */
     FOLLOWER_QUERY(26, Role.MEMBER, Purpose.STATE_ACCESS),
+
+    /** Sends the schema of the sender's commands, and returns the receiver's. See {@code CommandSchemaGate}. */
+    EXCHANGE_SCHEMA(27, Role.MEMBER, Purpose.OPERATION),
     /**
      * Performs a step of a verification, which compares the members' states. The request either prepares the receiver
      * for the verification, or asks for the receiver's progress and the digest of its state.
@@ -321,6 +324,11 @@ public enum CallKind {
     /** Returns whether the call carries commands, which application code must decode and check. */
     public boolean isCommand() {
         return purpose == Purpose.COMMAND;
+    }
+
+    /** Returns whether the call carries values of the application's command and result codecs. */
+    public boolean usesCodecs() {
+        return isCommand() || isQuery();
     }
 
     public boolean changesMembers() {

@@ -32,8 +32,7 @@ public interface EffectStateHandler<C, R extends @Nullable Object> {
     }
 
     /**
-     * Signals that the member's state machine is incompatible with the effects recorded in its log. The message tells
-     * the operator what to do.
+     * Signals that the member's state machine is incompatible with the effects recorded in its log, or would misread its data. The message tells the operator what to do.
      */
     final class MismatchException extends RuntimeException {
         private static final long serialVersionUID = 1L;

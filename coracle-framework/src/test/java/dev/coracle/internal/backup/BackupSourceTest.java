@@ -10,6 +10,7 @@ import dev.coracle.World;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.process.Hosts;
+import dev.coracle.internal.records.WriterSchema;
 import dev.coracle.node.StorageException;
 import dev.coracle.wal.FileSnapshotStore;
 import java.nio.file.Path;
@@ -40,6 +41,7 @@ class BackupSourceTest {
             try (BackupSource source = new BackupSource(
                     engine.snapshots(),
                     opener,
+                    () -> WriterSchema.UNKNOWN,
                     engine.context().identity(),
                     engine.context().contacts()::ownAddress,
                     World.real().clock(),

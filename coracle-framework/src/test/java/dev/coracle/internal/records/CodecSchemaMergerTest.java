@@ -64,12 +64,12 @@ class CodecSchemaMergerTest {
                 .containsExactly("Third.email is in the place of the removed note");
         assertThat(changes(Second.class, null, Long.class)).containsExactly("rows changed from record Second to Long");
         assertThat(changes(Both.class, One.class, Reused.class))
-                .containsExactly("Fee.name is in the place of the removed cents");
+                .containsExactly("Fee.name changed from long to String");
     }
 
     @Test
     void otherChangesStayAllowed() {
-        assertThat(changes(First.class, Second.class, Third.class)).isEmpty();
+        assertThat(changes(First.class, First.class, Third.class)).isEmpty();
         assertThat(changes(Both.class, One.class, Further.class)).isEmpty();
     }
 

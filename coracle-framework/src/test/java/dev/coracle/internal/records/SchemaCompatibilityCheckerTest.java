@@ -31,15 +31,36 @@ class SchemaCompatibilityCheckerTest {
     void allowedChangesAndTheirRollbacksPass() {
         record Old(short a, float b, List<Integer> c, Set<String> d, Old next, RecordCodecTest.First.Command e) {}
         record New(
-                int x,
+                int a,
                 double b,
                 List<Long> c,
                 SortedSet<String> d,
                 New next,
                 RecordCodecTest.Second.Command e,
                 int f) {}
-        assertThat(changes(Old.class, New.class)).isEmpty();
-        assertThat(changes(New.class, Old.class)).isEmpty();
+        // Only the rename in the nested command needs to be accepted.
+        assertThat(changes(Old.class, New.class)).containsExactly("Ship.amount is in the place of count");
+        assertThat(changes(New.class, Old.class)).containsExactly("Ship.count is in the place of amount");
+    }
+
+    private static SchemaChanges between(Class<?> writer, Class<?> reader) {
+        return SchemaChanges.of(
+                CodecSchema.of("values", Codec.records(writer)), CodecSchema.of("values", Codec.records(reader)));
+    }
+
+    /** The ID is fixed, because files and settings contain it. */
+    @Test
+    void onlyARenameHasTheSameIdInBothDirections() {
+        record Renamed(String item, int amount) {}
+        assertThat(between(Order.class, Renamed.class).ids())
+                .isEqualTo(between(Renamed.class, Order.class).ids())
+                .containsExactly("shape-4511e7d0");
+
+        Set<String> forward = between(Order.class, Discounted.class).ids();
+        assertThat(between(Order.class, Discounted.class).without(forward).list())
+                .isEmpty();
+        assertThat(between(Discounted.class, Order.class).without(forward).list())
+                .hasSize(1);
     }
 
     @Test

@@ -12,6 +12,7 @@ import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.command.ProposeTask;
 import dev.coracle.internal.command.QueryTask;
+import dev.coracle.internal.records.ClientSchema;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.LeaderTaskCodec;
@@ -65,7 +66,12 @@ class RemoteRequestRouterTest {
     private final Set<String> silent = new HashSet<>();
     private final Hosts hosts = new Hosts(newPeers());
     private final LeaderRequestRouter route = new RemoteRequestRouter(
-            hosts.peers.sender, hosts, hosts.parked, ResultDecoder.AT_ONCE, RemoteRequestRouter.Limit.NONE);
+            hosts.peers.sender,
+            hosts,
+            hosts.parked,
+            ResultDecoder.AT_ONCE,
+            RemoteRequestRouter.Limit.NONE,
+            ClientSchema.NONE);
 
     private long nowNanos;
     private long tasks;

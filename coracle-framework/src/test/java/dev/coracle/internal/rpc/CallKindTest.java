@@ -36,6 +36,7 @@ class CallKindTest {
             24 RESULT_SHAPE client
             25 LEASE_QUERY client state settled
             26 FOLLOWER_QUERY member state settled
+            27 EXCHANGE_SCHEMA member essential
             40 DIGEST administrator essential
             41 TRY_PIN administrator essential
             50 VERSION member essential

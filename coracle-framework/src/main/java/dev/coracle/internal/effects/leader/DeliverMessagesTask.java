@@ -4,10 +4,13 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
+import dev.coracle.internal.effects.state.MessagePayload;
+import dev.coracle.internal.effects.state.PendingEffect;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Reply;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -48,7 +51,33 @@ public record DeliverMessagesTask(
 
     @Override
     public void perform(LeaderTaskContext local, long deadlineNanos, Reply<DeliveryReceipt> reply) {
-        Objects.requireNonNull(intake).take(delivery, deadlineNanos, reply);
+        InterGroupMessageReceiver<?> receiver = Objects.requireNonNull(intake);
+        List<PendingEffect> messages = delivery.messages();
+        for (int i = 0; !local.schemas().isOpen() && i < messages.size(); i++) {
+            byte[] command = commandOf(messages.get(i));
+            if (command != null && local.schemas().blocks(command)) {
+                // Take the messages before this one. The sender repeats the rest.
+                InterGroupMessageBatch known = delivery.first(Math.max(1, i));
+                Runnable take = () -> receiver.take(known, deadlineNanos, reply);
+                if (i == 0) {
+                    local.schemas().pass(command, deadlineNanos, reply, take);
+                } else {
+                    take.run();
+                }
+                return;
+            }
+        }
+        receiver.take(delivery, deadlineNanos, reply);
+    }
+
+    private static byte @Nullable [] commandOf(PendingEffect item) {
+        try {
+            MessagePayload message = MessagePayload.decode(item.payload());
+            return message.isReturn() ? null : message.body();
+        } catch (MalformedException e) {
+            // The receiver refuses the batch.
+            return null;
+        }
     }
 
     @Override

@@ -33,6 +33,18 @@ public record InterGroupMessageBatch(
         long recipientCluster) {
     private static final int MIN_MESSAGE_BYTES = 24;
 
+    InterGroupMessageBatch first(int count) {
+        return new InterGroupMessageBatch(
+                sender,
+                senderName,
+                mark,
+                predecessor,
+                fill,
+                messages.subList(0, count),
+                senderCluster,
+                recipientCluster);
+    }
+
     void write(ByteWriter out) {
         out.int64(sender).text(senderName).int64(mark).bool(predecessor != null);
         if (predecessor != null) {

@@ -16,6 +16,7 @@ import dev.coracle.internal.hosts.replicas.HostWideReplicaStorage;
 import dev.coracle.internal.hosts.replicas.LocalReplicaRegistry;
 import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
+import dev.coracle.internal.records.WriterSchema;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.Reply;
 import dev.coracle.node.SnapshotStore;
@@ -105,6 +106,11 @@ public final class RestoredLogReceiver {
     public void handle(RestoreStep step, ByteReader in, Reply<VoidResult> reply) throws MalformedException {
         if (step == RestoreStep.AWAIT) {
             await(in.text("group"), in.int64("clusterId"), reply);
+        } else if (step == RestoreStep.SCHEMA) {
+            long key = in.int64("key");
+            String type = in.text("type");
+            WriterSchema schema = WriterSchema.decodeOrUnknown(in.rest());
+            worker.execute(() -> takeSchema(key, type, schema, reply));
         } else if (step == RestoreStep.RENEW || step == RestoreStep.ABORT) {
             List<Long> keys = in.ids("keys");
             worker.execute(() -> {
@@ -150,6 +156,19 @@ public final class RestoredLogReceiver {
             end(piece.key);
             piece.reply.failed(
                     ReplyCallbackFactory.refused(MemberIds.hostNameOf(host) + " cannot store it: " + e.getMessage()));
+        }
+    }
+
+    private void takeSchema(long key, String type, WriterSchema schema, Reply<VoidResult> reply) {
+        try {
+            if (!stages.containsKey(key) || isListed(key)) {
+                throw new IOException("it has restarted, or has missed an earlier chunk");
+            }
+            files.acceptRestored(type, key, schema);
+            reply.done(VoidResult.DONE);
+        } catch (IOException e) {
+            end(key);
+            reply.failed(ReplyCallbackFactory.refused(MemberIds.hostNameOf(host) + ": " + e.getMessage()));
         }
     }
 

@@ -90,6 +90,11 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
         return group.firstMembers().contains(node.id()) || (own != null && group.seedOf(own) != null);
     }
 
+    @Override
+    public int bootstrapEntries() {
+        return group.firstMembers().size();
+    }
+
     /**
      * Starts the protocol. Called once the Raft node is running. If this replica is an initial member and the group's
      * preferred leader, it begins to campaign.

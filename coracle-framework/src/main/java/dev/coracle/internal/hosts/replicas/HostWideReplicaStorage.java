@@ -10,11 +10,13 @@ import dev.coracle.internal.catalogue.RestoreSourceReplica;
 import dev.coracle.internal.checkpoint.CheckpointDirectories;
 import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
 import dev.coracle.internal.checkpoint.DiskStateMachineLifecycle;
+import dev.coracle.internal.directory.CodecSchemaFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.GroupTypeSchemaFiles;
 import dev.coracle.internal.directory.VerifiedLogRangeFile;
 import dev.coracle.internal.local.InitialSnapshotMarkerFile;
 import dev.coracle.internal.local.MemberStores;
+import dev.coracle.internal.records.WriterSchema;
 import dev.coracle.internal.state.SkippedEntryMarkerFiles;
 import dev.coracle.node.Disk;
 import dev.coracle.node.LogStore;
@@ -171,6 +173,23 @@ public final class HostWideReplicaStorage {
             // member, such as restarting with an empty directory.
             return Optional.of(String.valueOf(e.getMessage()).split("\\. ", 2)[0]);
         }
+    }
+
+    CodecSchemaFile schemaFile(String type, long key) {
+        return shapes.forReplica(type, storage.directoryOf(key));
+    }
+
+    /**
+     * Stores the schema of a backup with the log that is being restored from it.
+     *
+     * @throws IOException if this host's application would misread the backup
+     */
+    public void acceptRestored(String type, long key, WriterSchema backup) throws IOException {
+        String refusal = shapes.refusal(type, backup);
+        if (refusal != null) {
+            throw new IOException(refusal);
+        }
+        CodecSchemaFile.writeRestored(disk, storage.directoryOf(key), backup);
     }
 
     ReplicaLoadingMarkerFile loadingMark(long key) {

@@ -12,6 +12,7 @@ import dev.coracle.internal.effects.leader.EffectQueryTask;
 import dev.coracle.internal.effects.leader.OutboxAdminTask;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.member.RaftMemberComponents;
+import dev.coracle.internal.request.FetchSchemaTask;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.request.RequestRetryQueue;
@@ -122,6 +123,7 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
         return task instanceof QueryTask<?>
                 || task instanceof StateMachineCallTask<?>
                 || task instanceof DeliverMessagesTask
+                || task instanceof FetchSchemaTask
                 || task instanceof OutboxAdminTask
                 || task instanceof EffectQueryTask<?>;
     }

@@ -14,6 +14,7 @@ import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.member.RaftMemberComponents;
+import dev.coracle.internal.records.ClientSchema;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.GroupTypeSettings;
@@ -205,7 +206,7 @@ public final class LocalReplicaRegistry {
         GroupMetadata metadata = lifecycle == null ? null : lifecycle.metadata();
         return lifecycle == null || metadata == null || metadata.id() != group.id()
                 ? null
-                : lifecycle.clients().route(() -> factory.newRoute(lifecycle, root));
+                : lifecycle.clients().route(() -> factory.newRoute(lifecycle, root, ClientSchema.NONE));
     }
 
     /**
@@ -291,8 +292,9 @@ public final class LocalReplicaRegistry {
     }
 
     /** Creates the components that this host needs to send requests to a group as a client. */
-    public GroupClientDependencies newClient(ReplicaLifecycleManager lifecycle, GroupTypeSettings<?, ?, ?> type) {
-        return factory.newClient(lifecycle, type.template(), root);
+    public GroupClientDependencies newClient(
+            ReplicaLifecycleManager lifecycle, GroupTypeSettings<?, ?, ?> type, ClientSchema schema) {
+        return factory.newClient(lifecycle, type.template(), schema, root);
     }
 
     /**

@@ -23,6 +23,8 @@ import dev.coracle.internal.member.ProcessWideServices;
 import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.member.RaftNodeStarter;
 import dev.coracle.internal.membership.MembershipProtocol;
+import dev.coracle.internal.records.ClientSchema;
+import dev.coracle.internal.records.SchemaChanges;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.NonCoracleLeaderRequestForwarder;
 import dev.coracle.internal.request.PendingRequestTracker;
@@ -40,6 +42,7 @@ import dev.coracle.internal.settings.HostResourceBudgets;
 import dev.coracle.internal.settings.LogEntryToSkip;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.CoracleLogFormat;
+import dev.coracle.internal.state.EffectStateHandler;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.version.CommandVersionGate;
 import dev.coracle.node.Clock;
@@ -206,6 +209,7 @@ public final class ReplicaFactory {
         MemberLifecycle lifecycle = resources.lifecycle;
         var unusedStop = lifecycle.stopped().thenAccept(this::stopHostIfOutdated);
         try {
+            storage.schemaFile().check(settings);
             AtomicReference<@Nullable MembershipProtocol> assembled = new AtomicReference<>();
             HostToReplicaServiceProvider context = newContext(
                     group,
@@ -257,7 +261,7 @@ public final class ReplicaFactory {
                     CompletableFuture.anyOf(nodeStart.restored(), lifecycle.stopped()),
                     CompletableFuture.anyOf(protocol.promoted(), lifecycle.stopped()));
         } catch (StartException | StorageException | RuntimeException | Error e) {
-            lifecycle.fail(e);
+            lifecycle.fail(e.getCause() instanceof EffectStateHandler.MismatchException mismatch ? mismatch : e);
             return new StartedReplica(lifecycle, storage, null, lifecycle.stopped(), lifecycle.stopped());
         }
     }
@@ -305,20 +309,32 @@ public final class ReplicaFactory {
     }
 
     /** Creates a route from this host to a group's leader. */
-    LeaderRequestRouter newRoute(ReplicaLifecycleManager lifecycle, DeferredRaftNodeReference rootNode) {
+    LeaderRequestRouter newRoute(
+            ReplicaLifecycleManager lifecycle, DeferredRaftNodeReference rootNode, ClientSchema schema) {
         RequestRetryQueue parked = new RequestRetryQueue();
         return new RemoteRequestRouter(
                 peers.sender,
                 new LocalReplicaPreferringLeaderLocator(lifecycle, rootNode.id(), root.contacts(), peers, parked),
                 parked,
                 ResultDecoder.in(lifecycle.threads().queue(), clock),
-                RemoteRequestRouter.Limit.NONE);
+                RemoteRequestRouter.Limit.NONE,
+                schema);
     }
 
     /** Creates the components of this host's client for a group. */
     GroupClientDependencies newClient(
-            ReplicaLifecycleManager lifecycle, MemberConfiguration<?, ?, ?> type, DeferredRaftNodeReference rootNode) {
-        LeaderRequestRouter route = newRoute(lifecycle, rootNode);
+            ReplicaLifecycleManager lifecycle,
+            MemberConfiguration<?, ?, ?> type,
+            ClientSchema given,
+            DeferredRaftNodeReference rootNode) {
+        ClientSchema schema = given.accepting(SchemaChanges.parseIds(host.acceptCodecShape))
+                .accepting(files.shapes.accepted(lifecycle.type()));
+        // Commands pass through the local replica without a comparison with the leader.
+        String refusal = schema.refusal(files.shapes.served(lifecycle.type()));
+        if (refusal != null) {
+            throw new IllegalArgumentException("type: it differs from this host's declaration; " + refusal);
+        }
+        LeaderRequestRouter route = newRoute(lifecycle, rootNode, schema);
         return new GroupClientDependencies(
                 new PendingRequestTracker(
                         new HostRequestRouteProvider(route, lifecycle, rootNode),

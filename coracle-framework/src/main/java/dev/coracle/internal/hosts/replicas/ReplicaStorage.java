@@ -5,6 +5,7 @@ import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.checkpoint.DiskStateMachineLifecycle;
+import dev.coracle.internal.directory.CodecSchemaFile;
 import dev.coracle.internal.effects.state.ChecksumVerificationProgressFile;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.InitialSnapshotMarkerFile;
@@ -22,6 +23,7 @@ final class ReplicaStorage implements GroupStorage {
     private final GroupMetadata group;
     private final ReplicaMetadata replica;
     private final StateMachine<?, ?> applied;
+    private final CodecSchemaFile schemaFile;
 
     private volatile CompletableFuture<?> released = CompletableFuture.completedFuture(VoidResult.DONE);
 
@@ -31,6 +33,7 @@ final class ReplicaStorage implements GroupStorage {
         this.group = group;
         this.replica = replica;
         this.applied = applied;
+        schemaFile = host.schemaFile(group.traits().type(), replica.key());
     }
 
     @Override
@@ -41,6 +44,7 @@ final class ReplicaStorage implements GroupStorage {
 
     @Override
     public void markRunning(MemberStores stores, long term) throws StorageException {
+        schemaFile.store();
         boolean wasAdded = replica.memberId() != replica.host() && group.seedOf(replica) == null;
         if (wasAdded && term == 0) {
             // This replica has never stored a term, so any snapshot is left over from a transfer that a crash
@@ -75,8 +79,8 @@ final class ReplicaStorage implements GroupStorage {
     public void markLeft() {}
 
     @Override
-    public void onUndecodableData() {
-        host.shapes.onUndecodableData(group.traits().type());
+    public CodecSchemaFile schemaFile() {
+        return schemaFile;
     }
 
     @Override

@@ -35,7 +35,7 @@ public final class StoreExceptionFactory {
     }
 
     /** Returns whether a retry of the failed request may succeed, provided that the store is still open. */
-    static boolean isTemporary(Throwable failure) {
+    public static boolean isTemporary(Throwable failure) {
         if (cause(failure) instanceof RaftException raft) {
             return raft.kind() != RaftException.Kind.REFUSED
                     || raft.certainty() != RaftException.Certainty.NOT_DONE

@@ -31,6 +31,7 @@ import dev.coracle.store.internal.model.StoreResponse;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -48,6 +49,7 @@ public final class DefaultStore implements Store {
     private final WatchManager watches;
     private final Keys keys;
     private final Keys applicationKeys;
+    private final MapSchemaChecks mapSchemas;
     private final LeaseKeeper keeper;
     private final LockManager locks;
     private final LockDirectory directory;
@@ -89,6 +91,7 @@ public final class DefaultStore implements Store {
         requests = new StoreRequestSender(cluster, scheduler, requestTimeout, observer);
         watches = new WatchManager(requests, scheduler.callbacks());
         keys = StoreKeyValueClient.forStructures(requests, watches);
+        mapSchemas = new MapSchemaChecks(keys, scheduler);
         applicationKeys = StoreKeyValueClient.forApplication(requests, watches);
         keeper = new LeaseKeeper(requests, cluster, world.clock(), leaseTtl, processName);
         locks = new LockManager(requests, scheduler, keeper);
@@ -138,7 +141,8 @@ public final class DefaultStore implements Store {
 
     @Override
     public <V> StoreMap<V> map(String name, Codec<V> values) {
-        return new PrefixBasedStoreMap<>(name, values, keys, watches, scheduler, requests.timeout(), requests.traces());
+        return new PrefixBasedStoreMap<>(
+                name, values, keys, watches, scheduler, requests.timeout(), requests.traces(), mapSchemas, Set.of());
     }
 
     @Override

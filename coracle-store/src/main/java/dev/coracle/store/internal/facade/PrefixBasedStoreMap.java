@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.coracle.Codec;
 import dev.coracle.RaftException;
 import dev.coracle.RequestObserver;
+import dev.coracle.internal.records.SchemaChanges;
 import dev.coracle.store.Compare;
 import dev.coracle.store.Event;
 import dev.coracle.store.KeyValue;
@@ -24,15 +25,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link StoreMap} with one key per entry, under a common prefix. */
 final class PrefixBasedStoreMap<V> implements StoreMap<V> {
+    private final String name;
     private final ByteString prefix;
     private final Codec<V> values;
     private final Keys keys;
@@ -40,6 +45,10 @@ final class PrefixBasedStoreMap<V> implements StoreMap<V> {
     private final StoreCallbackScheduler scheduler;
     private final Duration timeout;
     private final StoreCallTracer traces;
+    private final MapSchemaChecks schemas;
+
+    /** The check of the values' schema, or null if they are not records. */
+    private final @Nullable MapSchemaCheck schema;
 
     PrefixBasedStoreMap(
             String name,
@@ -48,7 +57,11 @@ final class PrefixBasedStoreMap<V> implements StoreMap<V> {
             WatchManager watches,
             StoreCallbackScheduler scheduler,
             Duration timeout,
-            StoreCallTracer traces) {
+            StoreCallTracer traces,
+            MapSchemaChecks schemas,
+            Set<String> acceptedShapes) {
+        this.name = name;
+        this.schemas = schemas;
         this.traces = traces;
         this.values = Objects.requireNonNull(values, "values");
         this.keys = keys;
@@ -56,6 +69,13 @@ final class PrefixBasedStoreMap<V> implements StoreMap<V> {
         this.scheduler = scheduler;
         this.timeout = timeout;
         prefix = LockAndMapKeyNaming.utf8("name", "map:" + LockAndMapKeyNaming.escape(name) + "/");
+        schema = schemas.of(name, values, acceptedShapes);
+    }
+
+    @Override
+    public StoreMap<V> acceptCodecShape(String shapeId) {
+        Set<String> ids = SchemaChanges.parseIds(Objects.requireNonNull(shapeId, "shapeId"));
+        return new PrefixBasedStoreMap<>(name, values, keys, watches, scheduler, timeout, traces, schemas, ids);
     }
 
     @Override
@@ -70,7 +90,7 @@ final class PrefixBasedStoreMap<V> implements StoreMap<V> {
 
     @Override
     public void put(String key, V value) {
-        var unused = scheduler.join(keys.put(putOf(key, value)));
+        var unused = scheduler.join(write(putOf(key, value)));
     }
 
     @Override
@@ -80,7 +100,7 @@ final class PrefixBasedStoreMap<V> implements StoreMap<V> {
 
     @Override
     public void put(String key, V value, Duration ttl) {
-        var unused = scheduler.join(keys.put(putOf(key, value).withTtl(ttl)));
+        var unused = scheduler.join(write(putOf(key, value).withTtl(ttl)));
     }
 
     @Override
@@ -89,7 +109,7 @@ final class PrefixBasedStoreMap<V> implements StoreMap<V> {
     }
 
     private CompletableFuture<Void> putAsync(Op.Put put) {
-        return scheduler.forApplication(scheduler.<Result.Put, Void>map(keys.put(put), done -> null));
+        return scheduler.forApplication(scheduler.<Result.Put, Void>map(write(put), done -> null));
     }
 
     @Override
@@ -237,13 +257,13 @@ final class PrefixBasedStoreMap<V> implements StoreMap<V> {
 
     @Override
     public Map<String, V> toMap() {
-        return mapOf(scheduler.join(keys.get(Op.get(Span.prefix(prefix)))).entries());
+        return mapOf(scheduler.join(read(Span.prefix(prefix))).entries());
     }
 
     @Override
     public CompletableFuture<Map<String, V>> toMapAsync() {
         return new AsyncStoreCall<Map<String, V>>(scheduler)
-                .endWith(keys.get(Op.get(Span.prefix(prefix))), all -> mapOf(all.entries()));
+                .endWith(read(Span.prefix(prefix)), all -> mapOf(all.entries()));
     }
 
     @Override
@@ -252,9 +272,19 @@ final class PrefixBasedStoreMap<V> implements StoreMap<V> {
         // The listener may close the watch between two events of the same revision, so check before each event whether
         // the watch has ended.
         AtomicReference<Future<?>> ended = new AtomicReference<>(new CompletableFuture<>());
-        Watch watch = watches.mirror(Span.prefix(prefix), entries -> listener.onContent(mapOf(entries)), events -> {
+        BooleanSupplier hasEnded = () -> Objects.requireNonNull(ended.get()).isDone();
+        Consumer<List<KeyValue>> onContent = entries -> {
+            if (schema != null) {
+                schema.awaitReadable(entries, hasEnded);
+            }
+            listener.onContent(mapOf(entries));
+        };
+        Watch watch = watches.mirror(Span.prefix(prefix), onContent, events -> {
             for (Event event : events) {
-                if (Objects.requireNonNull(ended.get()).isDone()) {
+                if (schema != null && !event.isDeletion()) {
+                    schema.awaitReadable(List.of(event.entry()), hasEnded);
+                }
+                if (hasEnded.getAsBoolean()) {
                     return;
                 }
                 listener.onChange(
@@ -267,7 +297,16 @@ final class PrefixBasedStoreMap<V> implements StoreMap<V> {
     }
 
     private CompletableFuture<Result.Get> read(String key) {
-        return keys.get(Op.get(spanOf(key)));
+        return read(spanOf(key));
+    }
+
+    private CompletableFuture<Result.Get> read(Span span) {
+        CompletableFuture<Result.Get> found = keys.get(Op.get(span));
+        return schema == null ? found : schema.afterRead(found);
+    }
+
+    private CompletableFuture<Result.Put> write(Op.Put put) {
+        return schema == null ? keys.put(put) : schema.beforeWrite(() -> keys.put(put));
     }
 
     private Optional<V> firstValue(Result.Get found) {
@@ -275,8 +314,10 @@ final class PrefixBasedStoreMap<V> implements StoreMap<V> {
     }
 
     private CompletableFuture<Boolean> runIfUnchanged(String key, long modRevision, Op change) {
+        Op.Txn txn = Op.when(Compare.modRevision(spanOf(key), modRevision)).then(change);
         return scheduler.map(
-                keys.txn(Op.when(Compare.modRevision(spanOf(key), modRevision)).then(change)), Result.Txn::succeeded);
+                schema != null && change instanceof Op.Put ? schema.beforeWrite(() -> keys.txn(txn)) : keys.txn(txn),
+                Result.Txn::succeeded);
     }
 
     private Op.Put putOf(String key, V value) {

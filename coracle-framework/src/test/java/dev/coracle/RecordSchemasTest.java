@@ -1,0 +1,357 @@
+package dev.coracle;
+
+import static dev.coracle.RecordVersions.PAYMENT;
+import static dev.coracle.RecordVersions.refusedFor;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.coracle.RecordVersions.Counts;
+import dev.coracle.RecordVersions.Extended;
+import dev.coracle.RecordVersions.First;
+import dev.coracle.RecordVersions.Journal;
+import dev.coracle.RecordVersions.Renamed;
+import dev.coracle.RecordVersions.RenamedCounts;
+import dev.coracle.RecordVersions.Speed;
+import dev.coracle.RecordVersions.Stock;
+import dev.coracle.RecordVersions.Swapped;
+import dev.coracle.RecordVersions.SwappedCounts;
+import dev.coracle.effects.Once;
+import dev.coracle.testsupport.Ports;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Members, clients and backups with different versions of the same records. */
+@Tag("slow")
+class RecordSchemasTest {
+    private static final String MOVED = "Transfer.to moved from position 2 to 1";
+    private static final String RENAMED = "Transfer.payer is in the place of from";
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    private final List<String> addresses = Ports.addresses(3);
+    private final List<AutoCloseable> open = new ArrayList<>();
+
+    @TempDir
+    private Path directory;
+
+    @AfterEach
+    void close() throws Exception {
+        for (int i = open.size() - 1; i >= 0; i--) {
+            open.get(i).close();
+        }
+    }
+
+    private <C, R, S extends StateMachine<C, R>> RaftBuilder<C, R, S> at(int n, RaftBuilder<C, R, S> builder) {
+        return builder.raftAddress(addresses.get(n))
+                .dataDirectory(directory.resolve("member" + n))
+                .segmentBytes(64 << 10)
+                .requestTimeout(TIMEOUT);
+    }
+
+    private <C> RaftBuilder<C, String, Journal<C>> member(int n, Class<C> type) {
+        return at(n, Raft.builder(new Journal<C>(), Codec.records(type), Codec.utf8()));
+    }
+
+    private <S extends StateMachine<Long, Long>> RaftBuilder<Long, Long, S> member(int n, S machine) {
+        return at(n, Raft.builder(machine, Codec.int64(), Codec.int64()));
+    }
+
+    private <C, R, S extends StateMachine<C, R>> Raft<C, R, S> start(RaftBuilder<C, R, S> builder) throws Exception {
+        Raft<C, R, S> raft = builder.start();
+        open.add(raft);
+        return raft;
+    }
+
+    private <C> RaftClient.Builder<C, String> client(Class<C> type) {
+        return RaftClient.builder(Codec.records(type), Codec.utf8())
+                .addresses(addresses.get(0))
+                .requestTimeout(TIMEOUT);
+    }
+
+    private static <C, R> R propose(RaftClient.Builder<C, R> builder, C command) {
+        try (RaftClient<C, R> client = builder.open()) {
+            return client.propose(command).join();
+        }
+    }
+
+    private static <C> List<String> lines(Raft<C, String, Journal<C>> member) {
+        return member.read(journal -> List.copyOf(journal.lines)).join();
+    }
+
+    @Test
+    void aRenameNeedsOneIdForBothDirections() throws Exception {
+        start(member(0, First.class)).close();
+        String id = refusedFor(RENAMED, () -> start(member(0, Renamed.class)));
+        start(member(0, Renamed.class).acceptCodecShape(id)).close();
+        start(member(0, First.class).acceptCodecShape(id)).close();
+        start(member(0, Renamed.class)).close();
+
+        // The setting accepts no other change.
+        refusedFor("Transfer.to moved", () -> start(member(0, Swapped.class).acceptCodecShape(id)));
+    }
+
+    @Test
+    void aClientWithOtherFieldsIsRefusedBeforeTheLog() throws Exception {
+        var member = start(member(0, First.class));
+        try (var client = client(Swapped.class).open()) {
+            Swapped command = new Swapped.Transfer("bob", "ann", Speed.NORMAL);
+            for (var result :
+                    List.of(client.propose(command), client.propose(command, Once.key("k")), client.query(command))) {
+                assertThatThrownBy(result::join)
+                        .hasMessageContaining(MOVED)
+                        .cause()
+                        .isInstanceOfSatisfying(
+                                RaftException.class,
+                                e -> assertThat(e.certainty()).isEqualTo(RaftException.Certainty.NOT_DONE));
+            }
+        }
+        assertThat(lines(member)).isEmpty();
+
+        Renamed renamed = new Renamed.Transfer("ann", "bob", Speed.NORMAL);
+        String id = refusedFor(RENAMED, () -> propose(client(Renamed.class), renamed));
+        assertThat(propose(client(Renamed.class).acceptCodecShape(id), renamed)).contains("from=ann");
+    }
+
+    @Test
+    void anOldClientKeepsWorkingAfterAnAcceptedRenameButNotAfterASwap() throws Exception {
+        var first = start(member(0, First.class));
+        try (var client = client(First.class).open()) {
+            client.propose(PAYMENT).join();
+            first.close();
+            String rename = refusedFor(RENAMED, () -> start(member(0, Renamed.class)));
+            start(member(0, Renamed.class).acceptCodecShape(rename)).close();
+            var renamed = start(member(0, Renamed.class));
+            assertThat(client.propose(PAYMENT, Once.key("k")).join()).contains("payer=ann");
+
+            renamed.close();
+            String swap = refusedFor("moved", () -> start(member(0, Swapped.class)));
+            CompletableFuture<String> duringRestart = client.propose(PAYMENT, Once.key("l"));
+            start(member(0, Swapped.class).acceptCodecShape(swap));
+            refusedFor("moved", duringRestart::join);
+        }
+    }
+
+    @Test
+    void aClientsResultsAreComparedWithoutTheNullableWrapper() throws Exception {
+        var machine = new ValueStateMachine<Long, Counts, Long>(
+                0L, Codec.int64(), (same, n) -> new ValueStateMachine.Next<>(same, new Counts(n, 1)));
+        start(at(0, Raft.builder(machine, Codec.int64(), Codec.nullable(Codec.records(Counts.class)))));
+        assertThat(propose(
+                        RaftClient.builder(Codec.int64(), Codec.records(Counts.class))
+                                .addresses(addresses.get(0)),
+                        7L))
+                .isEqualTo(new Counts(7, 1));
+        refusedFor(
+                "moved",
+                () -> propose(
+                        RaftClient.builder(Codec.int64(), Codec.records(SwappedCounts.class))
+                                .addresses(addresses.get(0)),
+                        7L));
+    }
+
+    @Test
+    void aRefusedJoinerIsNotAddedAndStartsOnceItIsCorrected() throws Exception {
+        var leader = start(member(0, First.class));
+        leader.propose(PAYMENT).join();
+        for (int attempt = 0; attempt < 2; attempt++) {
+            assertThatThrownBy(() -> start(member(1, Swapped.class).join(addresses.get(0))))
+                    .isInstanceOf(StartException.class)
+                    .hasMessageContaining(MOVED);
+        }
+        assertThat(leader.members()).hasSize(1);
+        assertThat(lines(start(member(1, First.class).join(addresses.get(0))))).containsExactly(PAYMENT.toString());
+    }
+
+    @Test
+    void anInitialMemberIsRefusedBeforeItAppliesOrForwardsACommand() throws Exception {
+        List<Member> founders = List.of(1, 2, 3).stream()
+                .map(id -> new Member(id, addresses.get(id - 1), id == 1 ? Member.Role.LEADER : Member.Role.VOTER))
+                .toList();
+        var first = start(member(0, First.class).id(1).members(founders));
+        start(member(1, First.class).id(2).members(founders));
+
+        Journal<Swapped> journal = new Journal<>();
+        try {
+            var late = start(at(2, Raft.builder(journal, Codec.records(Swapped.class), Codec.utf8()))
+                    .id(3)
+                    .members(founders)
+                    .electionTicks(600));
+            var forwarded = late.propose(new Swapped.Transfer("bob", "ann", Speed.NORMAL));
+            assertThat(late.stopped().join().text()).contains(MOVED);
+            assertThatThrownBy(forwarded::join).hasCauseInstanceOf(RaftException.class);
+        } catch (StartException early) {
+            assertThat(early).hasMessageContaining(MOVED);
+        }
+        first.propose(PAYMENT).join();
+        assertThat(journal.lines).isEmpty();
+        assertThat(lines(start(member(2, First.class).id(3).members(founders)))).containsExactly(PAYMENT.toString());
+    }
+
+    @Test
+    void aMemberWithDataIgnoresItsLeadersSchema() throws Exception {
+        var leader = start(member(0, First.class));
+        start(member(1, First.class).join(addresses.get(0)).learner(true)).close();
+        String id = refusedFor(MOVED, () -> start(member(1, Swapped.class)));
+        start(member(1, Swapped.class).acceptCodecShape(id)).close();
+
+        var follower = start(member(1, Swapped.class));
+        leader.propose(PAYMENT).join();
+        assertThat(lines(follower)).hasSize(1);
+    }
+
+    @Test
+    void aSnapshotIsCheckedWithoutAStateCodec() throws Exception {
+        try (var raft = start(member(0, new Stock<>(Counts.class, new Counts(100, 3))))) {
+            raft.propose(1L).join();
+            raft.snapshot().join();
+        }
+        for (int attempt = 0; attempt < 2; attempt++) {
+            refusedFor(
+                    "SwappedCounts.free moved",
+                    () -> start(member(0, new Stock<>(SwappedCounts.class, new SwappedCounts(0, 0)))));
+        }
+        Stock<RenamedCounts> renamed = new Stock<>(RenamedCounts.class, new RenamedCounts(0, 0));
+        String id = refusedFor(
+                "is in the place of free", () -> start(member(0, new Stock<>(RenamedCounts.class, renamed.state))));
+        start(member(0, renamed).acceptCodecShape(id));
+        assertThat(renamed.state).isEqualTo(new RenamedCounts(100, 3));
+    }
+
+    @Test
+    void aJoinerChecksTheLeadersSnapshot() throws Exception {
+        var leader =
+                start(member(0, new Stock<>(Counts.class, new Counts(100, 3))).catchUpEntries(1));
+        for (long i = 0; i < 5; i++) {
+            leader.propose(i).join();
+        }
+        leader.snapshot().join();
+        refusedFor(
+                "SwappedCounts.free moved",
+                () -> start(member(1, new Stock<>(SwappedCounts.class, new SwappedCounts(0, 0)))
+                        .join(addresses.get(0))));
+    }
+
+    @Test
+    void aRestoreMayDecodeRecordsThatTheSnapshotCodeDidNotEncode() throws Exception {
+        record Blob(byte[] bytes) {}
+        Codec<Counts> nested = Codec.records(Counts.class);
+        for (int run = 0; run < 3; run++) {
+            Stock<Blob> machine = new Stock<>(Blob.class, new Blob(nested.encode(new Counts(1, 2)))) {
+                @Override
+                public void restore(InputStream in) throws IOException {
+                    super.restore(in);
+                    assertThat(nested.decode(state.bytes())).isEqualTo(new Counts(1, 2));
+                }
+            };
+            try (var raft = start(member(0, machine))) {
+                raft.propose(1L).join();
+                raft.snapshot().join();
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"member", "client", "stopped"})
+    void aRestoredDirectoryHasTheSchemaOfItsBackup(String source) throws Exception {
+        ByteArrayOutputStream backup = new ByteArrayOutputStream();
+        try (var raft = start(member(0, First.class));
+                ClusterClient client = ClusterClient.open(addresses.subList(0, 1))) {
+            raft.propose(PAYMENT).join();
+            if (source.equals("member")) {
+                raft.backup(backup);
+            } else if (source.equals("client")) {
+                client.backup(backup);
+            }
+        }
+        if (source.equals("stopped")) {
+            try (StoppedMember stopped = StoppedMember.open(directory.resolve("member0"))) {
+                stopped.backup(backup);
+            }
+        }
+        StoppedMember.restore(new ByteArrayInputStream(backup.toByteArray()), directory.resolve("member1"));
+
+        refusedFor(MOVED, () -> start(member(1, Swapped.class)));
+        String id = refusedFor(RENAMED, () -> start(member(1, Renamed.class)));
+        assertThat(lines(start(member(1, Renamed.class).acceptCodecShape(id))))
+                .singleElement()
+                .asString()
+                .contains("=ann, to=bob");
+    }
+
+    @Test
+    void newCommandsWaitForTheLastOldMember() throws Exception {
+        var leader = start(member(0, Extended.class));
+        var old = start(member(1, First.class).join(addresses.get(0)).learner(true));
+        Extended known = new Extended.Transfer("ann", "bob", Extended.Speed.NORMAL, 0);
+        List<Extended> unknown = List.of(
+                new Extended.Cancel(),
+                new Extended.Transfer("ann", "bob", Extended.Speed.INSTANT, 0),
+                new Extended.Transfer("ann", "bob", Extended.Speed.NORMAL, 5));
+        leader.propose(known).join();
+        assertThat(lines(old)).hasSize(1);
+
+        var session = leader.openSession().join();
+        try (var client = client(Extended.class).open()) {
+            for (Extended command : unknown) {
+                for (var result : List.of(
+                        leader.propose(command),
+                        client.propose(command),
+                        client.propose(command, Once.key("k")),
+                        session.propose(command))) {
+                    assertRetry(result);
+                }
+            }
+        }
+        assertThat(lines(old)).hasSize(1);
+
+        old.close();
+        leader.propose(known).join();
+        assertRetry(leader.propose(unknown.get(0)));
+
+        var upgraded = start(member(1, Extended.class));
+        unknown.forEach(command -> leader.propose(command).join());
+        assertThat(lines(upgraded)).hasSize(5);
+    }
+
+    @Test
+    void aRemovedMemberBlocksNothing() throws Exception {
+        var leader = start(member(0, Extended.class));
+        var old = start(member(1, First.class).join(addresses.get(0)).learner(true));
+        lines(old);
+        assertRetry(leader.propose(new Extended.Cancel()));
+        leader.remove(old.id()).join();
+        leader.propose(new Extended.Cancel()).join();
+    }
+
+    @Test
+    void anOldLeaderRefusesANewCommandRetryably() throws Exception {
+        start(member(0, First.class));
+        try (var client = client(Extended.class).open()) {
+            assertRetry(client.propose(new Extended.Cancel()));
+            assertRetry(client.propose(new Extended.Transfer("ann", "bob", Extended.Speed.INSTANT, 0)));
+            assertRetry(client.propose(new Extended.Transfer("ann", "bob", Extended.Speed.NORMAL, 5)));
+            client.propose(new Extended.Transfer("ann", "bob", Extended.Speed.NORMAL, 0))
+                    .join();
+        }
+    }
+
+    static void assertRetry(CompletableFuture<?> result) {
+        assertThatThrownBy(result::join)
+                .hasMessageContaining("cannot decode the command")
+                .cause()
+                .isInstanceOfSatisfying(
+                        RaftException.class, e -> assertThat(e.certainty()).isEqualTo(RaftException.Certainty.RETRY));
+    }
+}
