@@ -18,8 +18,8 @@ import java.util.List;
  */
 public record GroupCounts(int groups, int leading, int stalled, int leaderless, int stopped, int behind) {
     /**
-     * The value that a report contains if no counts are available. This is the case for a standalone member, an
-     * unresponsive host, and a host whose Coracle version does not report counts.
+     * The value that a report contains if no counts are available. This is the case for a standalone member and for an
+     * unresponsive host.
      */
     public static final GroupCounts UNKNOWN = new GroupCounts(-1, 0, 0, 0, 0, 0);
 
@@ -32,9 +32,6 @@ public record GroupCounts(int groups, int leading, int stalled, int leaderless, 
      * Returns the number of Raft groups in the cluster that cannot serve requests. A group is counted if it has no
      * leader, or if its leader is stalled by a hung state machine or by a hung or full disk.
      *
-     * <p>Hosts that run an older Coracle version do not report how many groups they lead. If such a host has responded,
-     * the number of leaderless groups is unknown, so the result includes only the stalled groups.
-     *
      * @param reports the reports of all hosts
      */
     public static int unserved(List<MemberReport> reports) {
@@ -42,10 +39,8 @@ public record GroupCounts(int groups, int leading, int stalled, int leaderless, 
         int led = 0;
         int stalled = 0;
         int withoutLeader = 0;
-        boolean complete = true;
         for (MemberReport report : reports) {
             GroupCounts counts = report.groups();
-            complete &= counts.isKnown() || !report.isAnswered();
             groups = Math.max(groups, counts.groups);
             led += counts.leading;
             stalled += counts.stalled;
@@ -53,6 +48,6 @@ public record GroupCounts(int groups, int leading, int stalled, int leaderless, 
         }
         // Cap the number of leaderless groups at the number of leaderless or stopped replicas. The hosts report at
         // different times, so a healthy group may appear to have no leader while its leadership is being transferred.
-        return stalled + (complete ? Math.min(withoutLeader, Math.max(0, groups - led)) : 0);
+        return stalled + Math.min(withoutLeader, Math.max(0, groups - led));
     }
 }

@@ -1,6 +1,5 @@
 package dev.coracle;
 
-import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.status.ClusterProblemReporter;
 import dev.coracle.internal.status.MemberStatusRpc;
 import dev.coracle.node.Vitals;
@@ -27,9 +26,7 @@ import java.util.List;
  * @param unreadyReason why the member is not {@linkplain RaftStatus#isReady ready}; empty if it is ready, or if its
  *     Coracle version is too old to report it
  * @param vitals health indicators, or {@link Vitals#UNKNOWN} if the member's Coracle version is too old to report them
- * @param level a legacy version number, superseded by {@link #formatLevel}. It is 1 or 2 for the first two Coracle
- *     releases, and 0 if it is unknown. All later releases report 4 if the state machine is
- *     {@linkplain #onDisk on disk}, and 3 otherwise
+ * @param onDisk whether the member's state machine is a {@link DiskStateMachine}
  * @param applicationVersion the member's {@link RaftBuilder#applicationVersion}
  * @param transfers the snapshots that the member is sending; empty if its Coracle version is too old to report them
  * @param formatLevel the format version of the member's Coracle release, which determines the data that it can read: 1,
@@ -57,7 +54,7 @@ public record MemberReport(
         List<String> warnings,
         String unreadyReason,
         Vitals vitals,
-        int level,
+        boolean onDisk,
         int applicationVersion,
         List<SnapshotTransfer> transfers,
         int formatLevel,
@@ -92,23 +89,10 @@ public record MemberReport(
 
     /**
      * Returns true if the member is known to be running. This includes members that are reachable but do not support
-     * status reports, namely old Coracle versions and nodes of the Rust framework raftify.
+     * status reports, namely  nodes of the Rust framework raftify.
      */
     public boolean isRunning() {
-        return isAnswered() || isOld() || silence.equals(MemberStatusRpc.UNSUPPORTED);
-    }
-
-    /**
-     * Returns true if the member is running, but its Coracle version is too old to {@linkplain #isAnswered respond}
-     * with a status report.
-     */
-    public boolean isOld() {
-        return level == CompatibilityVersion.FIRST_LEVEL;
-    }
-
-    /** Returns true if the member's state machine is a {@link DiskStateMachine}. */
-    public boolean onDisk() {
-        return level == CompatibilityVersion.STATED_ON_DISK;
+        return isAnswered() || silence.equals(MemberStatusRpc.UNSUPPORTED);
     }
 
     /**
@@ -116,10 +100,10 @@ public record MemberReport(
      * far as they are known.
      */
     public String versionText() {
-        if (level == 0) {
+        if (formatLevel == 0) {
             return version;
         }
-        return (version.isEmpty() ? "" : version + ", ") + "level " + formatLevel + (onDisk() ? " on disk" : "")
-                + (level < CompatibilityVersion.STATED_LEVEL ? "" : ", application " + applicationVersion);
+        return (version.isEmpty() ? "" : version + ", ") + "level " + formatLevel + (onDisk ? " on disk" : "")
+                + ", application " + applicationVersion;
     }
 }

@@ -576,7 +576,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         }
     }
 
-    void recordBackup(OutputStream out) throws IOException {
+    private void recordBackup(OutputStream out) throws IOException {
         if (LastBackupTracker.flush(out)) {
             RequestPromise<VoidResult> recorded = engine().callbacks().newUnguardedPromise();
             engine().context().lastBackup().completed(() -> recorded.answer(VoidResult.DONE));

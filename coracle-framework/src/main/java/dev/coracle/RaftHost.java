@@ -478,8 +478,8 @@ public final class RaftHost implements AutoCloseable {
      * backup contains every command that was acknowledged before the call. After a restore, each message between groups
      * is delivered exactly once, even if groups were created, deleted or moved during the backup.
      *
-     * <p>If groups were created at run time or run on only some hosts, this method may fetch them from other hosts. To
-     * back up a single group, call {@link Raft#backup} on its {@link #replica}.
+     * <p>This method may fetch groups from other hosts. To back up a single group, call
+     * {@link Raft#backup} on its {@link #replica}.
      *
      * @param out the stream to write to, which is not closed
      * @throws IOException if writing fails, or if a group cannot be fetched from another host
@@ -524,19 +524,7 @@ public final class RaftHost implements AutoCloseable {
         if (!placed && (!connected || groups.size() == 1)) {
             groups.forEach(this::requireNotStopped);
         }
-        if (placed || host.replicas().areChanging()) {
-            backupByClient(selection, out);
-            return;
-        }
-        if (connected) {
-            host.backupAtOneMoment(catalogue, selection, out);
-        } else {
-            head.write(
-                    (name, target) -> backupGroup(name, catalogue.require(name).id(), target), out);
-        }
-        if (selection.covers(catalogue)) {
-            root.recordBackup(out);
-        }
+        backupByClient(selection, out);
     }
 
     private void backupByClient(BackupGroupFilter selection, OutputStream out) throws IOException {
@@ -580,15 +568,6 @@ public final class RaftHost implements AutoCloseable {
 
     private GroupCatalogueState readCatalogue() {
         return Raft.await(root.read(machine -> ((GroupCatalogue) machine).state()));
-    }
-
-    private void backupGroup(String name, long id, OutputStream out) throws IOException, StorageException {
-        ReplicaLifecycleManager lifecycle = host.replicas().lifecycle(name, id);
-        RaftMemberComponents<?, ?, ?> engine = lifecycle == null ? null : lifecycle.running();
-        if (engine == null) {
-            throw notRunning(name);
-        }
-        new Raft<>(engine, true).backup(out);
     }
 
     private static RaftException notRunning(String name) {

@@ -5,7 +5,6 @@ import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.StorageException;
-import dev.coracle.node.text.Phrase;
 import java.io.BufferedOutputStream;
 import java.io.Console;
 import java.io.IOException;
@@ -156,7 +155,7 @@ final class BackupFileWriter {
                 source.writeTo(out);
                 return;
             } catch (IOException e) {
-                if (!out.isIntactAndNotEmpty() || Phrase.GROUP_DOWN.begins(e.getMessage()) || attempt == attempts) {
+                if (!out.isIntactAndNotEmpty() || attempt == attempts) {
                     throw out.failureOr(e);
                 }
                 CliSubcommandBody.note(command, "the backup is restarting: " + e.getMessage());

@@ -199,10 +199,7 @@ final class EffectsCommand extends MembershipCommands.Operation {
                         "--drop: \"" + TerminalText.escape(topic)
                                 + "\" has no pending events; without options, this command lists the topics with pending events");
             }
-            // Tolerate a failure of the count, because a leader that runs an older Coracle release cannot count events.
-            String count = effects.countEvents(topic, last)
-                    .handle((number, failure) -> failure == null ? number.toString() : "an unknown number")
-                    .join();
+            long count = ClusterConnectionOptions.await(effects.countEvents(topic, last));
             ClusterConnectionOptions.await(effects.dropEvents(topic, last));
             lines.accept("discarded events of " + topic + ": " + count);
         }
@@ -228,10 +225,7 @@ final class EffectsCommand extends MembershipCommands.Operation {
                 + (status.copyHeld()
                         ? "; this copy's events, timers, messages and tasks wait for --release"
                                 + (isNamed ? "" : " with --group")
-                        : status.publishersHeld() ? "; events and tasks wait for --release" : "")
-                + (status.active() && !status.recorded()
-                        ? "; changed rules are not detected before `cluster require --level 9`"
-                        : ""));
+                        : status.publishersHeld() ? "; events and tasks wait for --release" : ""));
         for (EffectsStatus.Backlog backlog : status.backlogs()) {
             lines.accept((backlog.kind() == EffectsStatus.Kind.EVENTS ? "events of " : "messages to ") + backlog.name()
                     + ": " + backlog.count()

@@ -3,7 +3,6 @@ package dev.coracle.commands;
 import dev.coracle.ClusterClient;
 import dev.coracle.HostClient;
 import dev.coracle.PlacementStatus;
-import dev.coracle.node.text.Phrase;
 import dev.coracle.node.text.TerminalText;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -108,22 +107,16 @@ final class GroupFilterOption {
         try {
             return ClusterConnectionOptions.await(placement).groups();
         } catch (CommandFailedException e) {
-            if (!Phrase.OLDER_HOST.isIn(e.getMessage())) {
-                MergedGroupStatus survey = MergedGroupStatus.ask(hosts, null, placement);
-                doubts.accept(MergedGroupStatus.INCOMPLETE + e.getMessage());
-                return survey.groups().stream()
-                        .filter(group -> group.clusterId() != 0)
-                        .map(group -> {
-                            List<Long> there = survey.replicas(group.name()).stream()
-                                    .map(replica -> replica.host().id())
-                                    .toList();
-                            return new PlacementStatus.Group(group.name(), there.size(), there, group.leader());
-                        })
-                        .toList();
-            }
-            return ClusterConnectionOptions.await(hosts.status()).groups().stream()
+            MergedGroupStatus survey = MergedGroupStatus.ask(hosts, null, placement);
+            doubts.accept(MergedGroupStatus.INCOMPLETE + e.getMessage());
+            return survey.groups().stream()
                     .filter(group -> group.clusterId() != 0)
-                    .map(group -> new PlacementStatus.Group(group.name(), 0, group.voters(), group.leader()))
+                    .map(group -> {
+                        List<Long> there = survey.replicas(group.name()).stream()
+                                .map(replica -> replica.host().id())
+                                .toList();
+                        return new PlacementStatus.Group(group.name(), there.size(), there, group.leader());
+                    })
                     .toList();
         }
     }

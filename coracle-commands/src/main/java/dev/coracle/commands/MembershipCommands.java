@@ -147,7 +147,7 @@ final class MembershipCommands {
         ArrayNode members = json.putArray("members");
         for (MemberReport report : reports) {
             ObjectNode member = describe(report.member(), members.addObject());
-            member.put("level", report.level()).put("formatLevel", report.formatLevel());
+            member.put("formatLevel", report.formatLevel());
             if (!report.isAnswered()) {
                 member.put("silence", report.silence());
                 continue;
@@ -485,8 +485,7 @@ final class MembershipCommands {
         int run(ClusterClient client, PrintWriter out) {
             List<MemberReport> reports = ClusterConnectionOptions.await(client.status());
             Member lost = ClusterConnectionOptions.member(client, id);
-            if (reports.stream()
-                    .anyMatch(report -> report.member().id() == id && (report.isAnswered() || report.isOld()))) {
+            if (reports.stream().anyMatch(report -> report.member().id() == id && report.isAnswered())) {
                 throw new CommandFailedException(ClusterStatusFormatter.name(id) + " at " + lost.address()
                         + " still answers: add the new member first, then remove this one");
             }

@@ -101,9 +101,7 @@ final class MergedGroupStatus {
         try {
             survey.placed = ClusterConnectionOptions.await(placement).groups();
         } catch (CommandFailedException e) {
-            if (!Phrase.OLDER_HOST.isIn(e.getMessage())) {
-                survey.silences.add(INCOMPLETE + e.getMessage());
-            }
+            survey.silences.add(INCOMPLETE + e.getMessage());
         }
         survey.placed.forEach(group -> all.add(group.name()));
         List<String> chosen = name == null ? List.copyOf(all) : GroupFilterOption.matching(all, List.of(name));

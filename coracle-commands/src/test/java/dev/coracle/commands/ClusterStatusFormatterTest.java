@@ -48,7 +48,7 @@ class ClusterStatusFormatterTest {
                 List.of(),
                 "",
                 Vitals.UNKNOWN,
-                0,
+                false,
                 0,
                 List.of(),
                 0,

@@ -1,9 +1,7 @@
 package dev.coracle.examples;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.coracle.ClientSession;
 import dev.coracle.ClusterClient;
 import dev.coracle.Codec;
 import dev.coracle.MemberReport;
@@ -16,8 +14,6 @@ import dev.coracle.effects.Event;
 import dev.coracle.effects.Once;
 import dev.coracle.effects.Publisher;
 import dev.coracle.effects.Topic;
-import dev.coracle.server.testing.NeedsReleases;
-import dev.coracle.server.testing.Released;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Jvm;
 import dev.coracle.testsupport.Ports;
@@ -47,8 +43,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** Three processes that add numbers, and publish each sum into a database. */
 @Tag("long")
@@ -245,44 +239,5 @@ class EffectsInProcessesTest {
 
         Await.until("the last event", () -> stored().contains(302L));
         assertThat(stored()).isEqualTo(LongStream.rangeClosed(2, 302).boxed().toList());
-    }
-
-    static List<Path> release() throws IOException {
-        return Released.matching(version -> version.endsWith("a5da3a54"));
-    }
-
-    @ParameterizedTest
-    @MethodSource("release")
-    @NeedsReleases
-    void anApplicationOfAReleaseGainsEffectsInARollingUpgrade(Path release) throws Exception {
-        for (String address : addresses) {
-            processes.put(address, Released.start(release, Plain.class, argumentsOf(address)));
-        }
-        var unused = awaitAll();
-        ClientSession<Long, Long> session = client.openSession().join();
-        for (String address : addresses) {
-            for (int i = 0; i < 30; i++) {
-                session.propose(1L).join();
-            }
-            if (!address.equals(addresses.get(0))) {
-                assertThatThrownBy(() -> session.propose(1L, Once.key("early")).join())
-                        .hasMessageContaining("the command needs Coracle level 6");
-            }
-            kill(address);
-            startPublishing(address);
-            unused = awaitAll();
-        }
-
-        Await.until(
-                "the new command is taken",
-                () -> client.propose(2L, Once.key("new"))
-                        .handle((sum, failure) -> failure == null)
-                        .join());
-
-        Await.until("its event", () -> !stored().isEmpty());
-        assertThat(stored()).containsExactly(92L);
-        try (ClusterClient console = ClusterClient.open(addresses)) {
-            assertThat(console.verify(Duration.ofSeconds(60)).join().problems()).isEmpty();
-        }
     }
 }

@@ -126,7 +126,7 @@ class MixedEffectsTest {
     }
 
     @ParameterizedTest
-    @MethodSource("dev.coracle.server.testing.Released#withPlacement")
+    @MethodSource("dev.coracle.server.testing.Released#newest")
     @NeedsReleases
     void eachVersionLeadsEffectsAndMovesAndTheWayBackStaysOpen(Path version) throws Exception {
         process = Released.start(version, TillParticipant.class);

@@ -2,23 +2,13 @@ package dev.coracle.examples;
 
 import static dev.coracle.examples.TillParticipant.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.coracle.Consistency;
 import dev.coracle.HostClient;
 import dev.coracle.Member;
-import dev.coracle.StartException;
-import dev.coracle.commands.ClusterCommand;
-import dev.coracle.effects.Once;
-import dev.coracle.entities.Entities;
-import dev.coracle.server.EntitiesCommand;
 import dev.coracle.server.testing.NeedsReleases;
 import dev.coracle.server.testing.Released;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
-import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,12 +21,11 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import picocli.CommandLine;
 
 /**
  * Hosts of a release and of this version run two shards of entities. Each version leads one shard, serves the other's client, and exchanges
  * messages with the other shard. The leaders then swap, and finish each other's parked work, blocked messages, tasks and events. Finally all hosts
- * are upgraded and rolled back, and the release finishes the work that this version has left. If the release has searches, both versions also
+ * are upgraded and rolled back, and the release finishes the work that this version has left. Both versions also
  * maintain one index, search it, and wait for changes throughout.
  */
 @Tag("long")
@@ -58,15 +47,9 @@ class MixedEntitiesTest {
     private Side released;
     private HostClient operator;
     private int keys;
-    private boolean hasTasks;
-    private boolean hasSearches;
 
     /** The accounts that have a pending task. */
     private final List<String> depositors = new ArrayList<>();
-
-    static List<Path> releases() throws IOException {
-        return Released.since("9e2ff4b3");
-    }
 
     @AfterEach
     void end() throws InterruptedException {
@@ -79,10 +62,10 @@ class MixedEntitiesTest {
 
     @ParameterizedTest
     @Tag("every-commit")
-    @MethodSource("releases")
+    @MethodSource("dev.coracle.server.testing.Released#newest")
     @NeedsReleases
     void eachVersionFinishesTheWorkOfTheOther(Path version) throws Exception {
-        startCluster(version, false);
+        startCluster(version);
         released.perform("stop", addresses.get(1));
         start(current, 2, "", 0);
 
@@ -115,60 +98,10 @@ class MixedEntitiesTest {
         }
     }
 
-    @ParameterizedTest
-    @MethodSource("dev.coracle.examples.ReleasedEntitiesTest#releases")
-    @NeedsReleases
-    void fieldsOfTheReleasesValuesAndCallsCanBeReorderedFromLevel9(Path version) throws Exception {
-        startCluster(version, true);
-        // Host 2 has no shape file, so it yields the leadership of empty shards as well as of shards with values.
-        awaitYield();
-        List<Pair> pairs = createWork();
-        awaitYield();
-
-        current.hostedType = ReorderedAccount.TYPE;
-        released.perform("stop", addresses.get(2));
-        assertThatThrownBy(() -> start(current, 3, "", 0))
-                .isInstanceOf(StartException.class)
-                .hasMessageContainingAll("the state", "the row of bookings", "cluster require --level 9");
-        current.hostedType = Account.TYPE;
-        start(current, 3, "", 0);
-        released.perform("stop", addresses.get(0));
-        start(current, 1, "", 0);
-        command(new ClusterCommand(), "require", "--level", "9");
-
-        current.hostedType = ReorderedAccount.TYPE;
-        for (int id = 1; id <= addresses.size(); id++) {
-            current.perform("stop", addresses.get(id - 1));
-            start(current, id, "", 0);
-        }
-        lead(2, 2);
-        released.perform("retry");
-        for (Pair pair : pairs) {
-            awaitDescription(pair.payer, "423 [later] []");
-            awaitDescription(pair.payee, "97 [] []");
-            assertThat(released.perform("use keys", pair.payer)).isEqualTo(KEPT_RESULTS);
-            assertThat(released.perform("book", pair.payee, "3")).isEqualTo("Account[cents=100, bookings=4]");
-            assertThat(released.perform("rows", pair.payee)).isEqualTo("[3, 64, 32, 1]");
-            assertThat(Entities.of(operator, ReorderedAccount.TYPE)
-                            .of(pair.payer)
-                            .call(new ReorderedAccount.Book(0, 500), Once.key("paid-1"))
-                            .join())
-                    .isEqualTo(new ReorderedAccount(1, 500));
-        }
-        assertThat(command(new EntitiesCommand(), "migrate", "accounts"))
-                .containsPattern("2 of 2 shards done, \\d+ values read, [1-9]\\d* rewritten, 0 failed")
-                .contains("All declarations of former schemas can be deleted.");
-        assertThat(released.perform("rows", pairs.get(0).payee)).isEqualTo("[3, 64, 32, 1]");
-    }
-
-    static List<Path> releasesWithRevisions() throws IOException {
-        return Released.since("ae09dae9");
-    }
-
     /** The two versions take turns to deploy the revisions of {@link Parcels} on one directory. */
     @ParameterizedTest
     @Tag("every-commit")
-    @MethodSource("releasesWithRevisions")
+    @MethodSource("dev.coracle.server.testing.Released#newest")
     @NeedsReleases
     void eachVersionContinuesTheRevisionsAndIndexesOfTheOther(Path version) throws Exception {
         startRelease(version, ParcelParticipant.class);
@@ -210,42 +143,13 @@ class MixedEntitiesTest {
         }
     }
 
-    static Stream<Path> releasesWithoutSearches() throws IOException {
-        return releases().stream().filter(version -> version.endsWith("9e2ff4b3") || version.endsWith("ead0210e"));
-    }
-
-    @ParameterizedTest(allowZeroInvocations = true)
-    @MethodSource("releasesWithoutSearches")
-    @NeedsReleases
-    void newKindsOfReadsGetARightAnswerOrAClearError(Path version) throws Exception {
-        startCluster(version, false);
-        released.perform("open", "ann");
-        Entities<Account> accounts = Entities.of(operator, Account.TYPE);
-        Account ann = accounts.of("ann").find().join().orElseThrow();
-
-        for (Consistency consistency : Consistency.values()) {
-            Entities<Account> reader = accounts.withConsistency(consistency);
-            assertThat(reader.of("ann").find().join()).contains(ann);
-            assertThat(reader.list("", 10).join().values()).containsExactly(ann);
-            assertThatThrownBy(reader.where("cents", 0).list("", 10)::join).hasMessageContaining("upgrade all hosts");
-        }
-        assertThatThrownBy(accounts.of("ann").await(account -> false, PATIENCE)::join)
-                .hasMessageContaining("upgrade all hosts");
-    }
-
-    /** Starts hosts 1 and 3 on the release. Host 2 starts with an empty directory on either version. */
-    private void startCluster(Path version, boolean isSecondHostCurrent) throws Exception {
+    /** Starts three hosts on the release. */
+    private void startCluster(Path version) throws Exception {
         startRelease(version, AccountParticipant.class);
-        hasTasks = Released.isAtLeast(version, "ead0210e");
-        if (hasTasks) {
-            onBothSides("enable tasks");
-        }
-        hasSearches = Released.isAtLeast(version, "ae09dae9");
-        if (hasSearches) {
-            onBothSides("enable index");
-        }
+        onBothSides("enable tasks");
+        onBothSides("enable index");
         start(released, 1, "", 0);
-        start(isSecondHostCurrent ? current : released, 2, addresses.get(0), 0);
+        start(released, 2, addresses.get(0), 0);
         start(released, 3, addresses.get(0), 0);
         onBothSides("connect", addresses.get(0));
         operator = HostClient.builder()
@@ -259,27 +163,6 @@ class MixedEntitiesTest {
         process = Released.start(version, participant);
         released = Side.in(process);
         assertThat(released.perform("origin")).contains("/" + version.getFileName() + "/");
-    }
-
-    private void awaitYield() throws Exception {
-        lead(2, 2);
-        Await.until(
-                "host 2 has yielded",
-                () -> operator.status().join().groups().stream()
-                        .filter(group -> SHARDS.contains(group.name()))
-                        .allMatch(group -> group.leader() == 1 || group.leader() == 3));
-    }
-
-    /** Runs a command of the command line, and returns its output. */
-    private String command(Object command, String... arguments) {
-        StringWriter text = new StringWriter();
-        int status = new CommandLine(command)
-                .setOut(new PrintWriter(text))
-                .setErr(new PrintWriter(text))
-                .execute(Stream.concat(Stream.of(arguments), Stream.of("--at", addresses.get(0)))
-                        .toArray(String[]::new));
-        assertThat(status).as("%s", text).isZero();
-        return text.toString();
     }
 
     private void start(Side side, int id, String join, long aheadMillis) throws Exception {
@@ -308,15 +191,11 @@ class MixedEntitiesTest {
         }
         awaitParked(pairs);
         allPairs.addAll(pairs);
-        if (hasSearches) {
-            for (Pair pair : pairs) {
-                onBothSides("begin wait", pair.payer, "423");
-            }
+        for (Pair pair : pairs) {
+            onBothSides("begin wait", pair.payer, "423");
         }
-        if (hasTasks) {
-            startTask(newKey(0), current);
-            startTask(newKey(1), released);
-        }
+        startTask(newKey(0), current);
+        startTask(newKey(1), released);
         return pairs;
     }
 
@@ -353,9 +232,7 @@ class MixedEntitiesTest {
                 assertThat(side.perform("use keys", pair.payer)).isEqualTo(KEPT_RESULTS);
                 assertThat(side.perform("rows", pair.payer)).endsWith(" [payee:" + pair.payee + "]");
                 assertThat(side.perform("rows", pair.payee)).isEqualTo("[64, 32, 1] []");
-                if (hasSearches) {
-                    assertThat(side.perform("end wait", pair.payer)).isEqualTo("423");
-                }
+                assertThat(side.perform("end wait", pair.payer)).isEqualTo("423");
             }
             assertEventsMatchBookings(pair.payer);
             assertEventsMatchBookings(pair.payee);
@@ -373,11 +250,9 @@ class MixedEntitiesTest {
         for (Side side : List.of(released, current)) {
             Await.until(
                     key + " is " + expected, () -> side.perform("describe", key).equals(expected));
-            if (hasSearches) {
-                awaitIndexes();
-                String cents = expected.substring(0, expected.indexOf(' '));
-                assertThat(side.perform("search", cents).split(",")).contains(key);
-            }
+            awaitIndexes();
+            String cents = expected.substring(0, expected.indexOf(' '));
+            assertThat(side.perform("search", cents).split(",")).contains(key);
         }
     }
 

@@ -2,10 +2,8 @@ package dev.coracle.examples;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.ClusterClient;
 import dev.coracle.HostClient;
 import dev.coracle.Member;
-import dev.coracle.RaftHost;
 import dev.coracle.server.testing.NeedsReleases;
 import dev.coracle.server.testing.Released;
 import dev.coracle.testsupport.Await;
@@ -64,13 +62,9 @@ class MixedHostsTest {
         current.close();
     }
 
-    static List<Path> releases() throws IOException {
-        return Released.oldestAndNewest(Released.withPlacement());
-    }
-
     @ParameterizedTest
     @Tag("every-commit")
-    @MethodSource("releases")
+    @MethodSource("dev.coracle.server.testing.Released#newest")
     @NeedsReleases
     void eachVersionServesTheOther(Path version) throws Exception {
         process = Released.start(version, HostParticipant.class);
@@ -79,49 +73,6 @@ class MixedHostsTest {
 
         runClusterFoundedBy(released);
         runClusterFoundedBy(current);
-    }
-
-    static List<Path> lastReleaseWithoutAutomaticRemoval() throws IOException {
-        return Released.withPlacement().stream()
-                .filter(version -> version.getFileName().toString().contains("ead0210e"))
-                .toList();
-    }
-
-    @ParameterizedTest(allowZeroInvocations = true)
-    @MethodSource("lastReleaseWithoutAutomaticRemoval")
-    @NeedsReleases
-    void automaticRemovalWaitsForTheUpgrade(Path version) throws Exception {
-        process = Released.start(version, HostParticipant.class);
-        released = Side.in(process);
-        Seat first = new Seat(current);
-        seats.add(first);
-        try (RaftHost leader = HostParticipant.builder(first.address, Path.of(first.directory), "")
-                        .removeLostAfter(Duration.ofSeconds(5), 3)
-                        .start();
-                ClusterClient operator =
-                        ClusterClient.builder().addresses(first.address).open()) {
-            Seat old = join(released, first);
-            join(current, first);
-            join(released, first).perform("stop");
-            // Only the first host has the setting, so it must lead.
-            Runnable lead = () -> operator.transferLeadership(leader.id())
-                    .exceptionally(failure -> null)
-                    .join();
-            Await.until("the status asks for the upgrade", () -> {
-                lead.run();
-                return leader.memberStatus().join().warnings().toString().contains("runs an older release");
-            });
-            assertThat(leader.members()).hasSize(4);
-
-            old.perform("stop");
-            old.side = current;
-            old.start("");
-            Await.until("the lost host is removed", () -> {
-                lead.run();
-                return leader.members().size() == 3;
-            });
-            add(old);
-        }
     }
 
     private void runClusterFoundedBy(Side founder) throws Exception {

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class MixedReadsTest {
     static List<Arguments> releases() throws IOException {
-        return Released.oldestAndNewest(Released.withPlacement()).stream()
+        return Released.newest().stream()
                 .flatMap(version -> Stream.of(Arguments.of(version, false), Arguments.of(version, true)))
                 .toList();
     }

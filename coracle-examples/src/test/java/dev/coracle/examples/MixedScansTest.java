@@ -7,7 +7,6 @@ import dev.coracle.server.testing.Released;
 import dev.coracle.testsupport.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
@@ -24,10 +23,6 @@ class MixedScansTest {
 
     private final ScanParticipant current = new ScanParticipant();
     private Process process;
-
-    static List<Path> releases() throws IOException {
-        return Released.since("ae09dae9");
-    }
 
     @AfterEach
     void end() throws InterruptedException {
@@ -48,7 +43,7 @@ class MixedScansTest {
     }
 
     @ParameterizedTest
-    @MethodSource("releases")
+    @MethodSource("dev.coracle.server.testing.Released#newest")
     @NeedsReleases
     void aReleasedCallerGetsAResultOrTheReasonForARefusal(Path version) throws Exception {
         assertThat(search(current, start(version), 3000))
@@ -57,7 +52,7 @@ class MixedScansTest {
     }
 
     @ParameterizedTest
-    @MethodSource("releases")
+    @MethodSource("dev.coracle.server.testing.Released#newest")
     @NeedsReleases
     void aReleasedLeaderServesThisVersionsSearches(Path version) throws Exception {
         assertThat(search(start(version), current, 20)).isEqualTo("scans: [k99]; indexed: [k99]");

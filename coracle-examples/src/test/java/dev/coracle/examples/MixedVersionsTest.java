@@ -12,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
@@ -58,7 +57,6 @@ class MixedVersionsTest {
     Path folder;
 
     private final List<Seat> seats = new ArrayList<>();
-    private Path version;
     private Process process;
     private Side released;
     private Side current;
@@ -67,8 +65,7 @@ class MixedVersionsTest {
     static List<Arguments> mixtures() throws IOException {
         List<Arguments> mixtures = new ArrayList<>();
         for (Kind kind : Kind.values()) {
-            String cluster = kind == Kind.HEAP ? "native" : kind.name().toLowerCase(Locale.ROOT);
-            for (Path version : Released.oldestAndNewest(Released.versionsWith(cluster + ".tar.gz"))) {
+            for (Path version : Released.newest()) {
                 mixtures.add(Arguments.of(version, kind));
             }
         }
@@ -83,8 +80,7 @@ class MixedVersionsTest {
     @ParameterizedTest
     @MethodSource("mixtures")
     @NeedsReleases
-    void eachVersionServesTheOther(Path release, Kind kind) throws Exception {
-        version = release;
+    void eachVersionServesTheOther(Path version, Kind kind) throws Exception {
         process = Released.start(version, Participant.class, kind.name());
         try (Participant here = new Participant(kind)) {
             current = here;
@@ -107,16 +103,13 @@ class MixedVersionsTest {
         // Through a follower, which passes the request on.
         joinBySnapshot(second, first);
         assertAllServe();
-        if (Released.hasLevels(version)) {
-            assertThat(other(second.side).perform("verify", second.address)).isEqualTo("[]");
-        }
-        if (hasClientsAndBackups()) {
-            String backup = folder.resolve("backup").toString();
-            first.side.perform("backup", first.address, backup);
-            assertRestores(second.side, backup, second.side);
-            first.side.perform("backup as operator", second.address, backup);
-            assertRestores(first.side, backup, second.side);
-        }
+        assertThat(other(second.side).perform("verify", second.address)).isEqualTo("[]");
+
+        String backup = folder.resolve("backup").toString();
+        first.side.perform("backup", first.address, backup);
+        assertRestores(second.side, backup, second.side);
+        first.side.perform("backup as operator", second.address, backup);
+        assertRestores(first.side, backup, second.side);
 
         // The founder's directory goes to the other version and comes back, with a snapshot and entries of each.
         for (int i = 0; i < 2; i++) {
@@ -155,10 +148,7 @@ class MixedVersionsTest {
     private void assertAllServe() throws Exception {
         for (Seat seat : seats) {
             add(seat);
-            if (hasClientsAndBackups()) {
-                assertThat(other(seat.side).perform("add as client", seat.address))
-                        .isEqualTo(String.valueOf(++sum));
-            }
+            assertThat(other(seat.side).perform("add as client", seat.address)).isEqualTo(String.valueOf(++sum));
         }
         for (Seat seat : seats) {
             assertThat(seat.number("sum")).isEqualTo(sum);
@@ -187,10 +177,5 @@ class MixedVersionsTest {
 
     private Side other(Side side) {
         return side.equals(released) ? current : released;
-    }
-
-    /** The first release has neither. */
-    private boolean hasClientsAndBackups() {
-        return Released.has(version, "native.backup");
     }
 }

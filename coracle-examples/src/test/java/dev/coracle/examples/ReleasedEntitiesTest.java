@@ -3,11 +3,13 @@ package dev.coracle.examples;
 import static dev.coracle.examples.TillParticipant.PATIENCE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.BackupSummary;
 import dev.coracle.HostClient;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
+import dev.coracle.StartException;
 import dev.coracle.StoppedHost;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.effects.Event;
@@ -18,6 +20,8 @@ import dev.coracle.entities.Entities;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.EntityRef;
 import dev.coracle.entities.EntityReport;
+import dev.coracle.entities.EntityType;
+import dev.coracle.entities.MigrationReport;
 import dev.coracle.entities.ParkedWork;
 import dev.coracle.examples.Account.Book;
 import dev.coracle.examples.Account.Booking;
@@ -75,6 +79,7 @@ class ReleasedEntitiesTest {
 
     private final List<RaftHost> hosts = new ArrayList<>();
     private HostClient client;
+    private EntityType<?> hostedType = Account.TYPE;
     private Connection receiver;
 
     /** The values that the release states, by name. */
@@ -138,6 +143,58 @@ class ReleasedEntitiesTest {
         checkEntities();
     }
 
+    @ParameterizedTest
+    @MethodSource("releases")
+    @NeedsReleases
+    void fieldsCanBeReorderedAfterOneStartWithTheRecordsThatWroteThem(Path version) throws Exception {
+        expected = Released.unpack(version, "entities", folder);
+        long time = Long.parseLong(expected.get("time"));
+        hostedType = ReorderedAccount.TYPE;
+        assertThatThrownBy(() -> startHosts(folder, 3, time, host -> host))
+                .isInstanceOf(StartException.class)
+                .hasMessageContainingAll("the state", "the row of bookings", "Start once with the records");
+        hostedType = Account.TYPE;
+        startHosts(folder, 3, time, host -> host);
+        checkEntities();
+        for (int id = 1; id <= 3; id++) {
+            Path file = folder.resolve("h" + id + "/cluster");
+            Await.until("the level is raised", () -> Files.readString(file).contains("lowest-level=10"));
+        }
+        stopHosts();
+
+        hostedType = ReorderedAccount.TYPE;
+        startHosts(folder, 3, time, host -> host);
+        checkReordered();
+        MigrationReport report =
+                EntityAdmin.of(client, "accounts").migrate(progress -> {}).join();
+        assertThat(report.rewritten()).isPositive();
+        assertThat(report.failed()).isZero();
+        checkReordered();
+    }
+
+    private void checkReordered() {
+        Entities<ReorderedAccount> accounts = Entities.of(client, ReorderedAccount.TYPE);
+        var entries = accounts.list("", 100).join().entries();
+        check(
+                "states",
+                entries.stream()
+                        .map(entry -> entry.key() + " " + entry.value().cents() + " "
+                                + entry.value().bookings())
+                        .toList());
+        for (var entry : entries) {
+            String name = entry.key().replace("ö", "oe");
+            EntityRef<ReorderedAccount> account = accounts.of(entry.key());
+            assertThat(expected.get("rows." + name))
+                    .startsWith(account.query(new ReorderedAccount.Rows()).join());
+            if (expected.containsKey("keys." + name)) {
+                long cents = account.call(new ReorderedAccount.Book(0, 500), Once.key("paid-1"))
+                        .join()
+                        .cents();
+                assertThat(expected.get("keys." + name)).startsWith("[" + cents + " ");
+            }
+        }
+    }
+
     private void checkCluster(Path parent, int count) throws Exception {
         startHosts(parent, count, Long.parseLong(expected.remove("time")), host -> host);
         // The hosts differ in how much they replay from the log, and only a leader interprets the rows.
@@ -174,7 +231,7 @@ class ReleasedEntitiesTest {
             throws Exception {
         long aheadMillis = timeMillis - System.currentTimeMillis();
         for (int id = 1; id <= count; id++) {
-            RaftHostBuilder host = Account.TYPE
+            RaftHostBuilder host = hostedType
                     .addTo(RaftHost.builder(), SHARDS.size())
                     .raftAddress("127.88.9." + id + ":21001")
                     .dataDirectory(parent.resolve("h" + id))

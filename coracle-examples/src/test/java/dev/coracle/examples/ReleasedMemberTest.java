@@ -90,17 +90,13 @@ class ReleasedMemberTest {
 
     /** The released member gets votes that carry a commit index, and the empty entries of the check. */
     @ParameterizedTest
-    @MethodSource("dev.coracle.server.testing.Released#oldestAndNewest()")
+    @MethodSource("dev.coracle.server.testing.Released#newest")
     @NeedsReleases
     void aReleasedVoterCountsWhenThisVersionChangesTheVoters(Path version, @TempDir Path folder) throws Exception {
         Process founder = startFounder(version, folder.resolve("1"));
         try (Raft<Long, Long, Sum> second =
                 builder(folder.resolve("2")).join(addressOf(founder)).start()) {
-            assertThat(second.verify(Duration.ofMinutes(1)).join().problems())
-                    .isEqualTo(
-                            Released.hasLevels(version)
-                                    ? List.of()
-                                    : List.of("member 1 cannot be compared: it runs an older version of Coracle"));
+            assertThat(second.verify(Duration.ofMinutes(1)).join().problems()).isEmpty();
             second.transferLeadership(second.id()).join();
             try (Raft<Long, Long, Sum> third =
                     builder(folder.resolve("3")).join(second.raftAddress()).start()) {

@@ -20,6 +20,7 @@ import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.EntityHost;
 import dev.coracle.entities.EntityRef;
 import dev.coracle.entities.EntityTransfer;
+import dev.coracle.entities.EntityType;
 import dev.coracle.entities.TaskAttempt;
 import dev.coracle.entities.TestEntities;
 import dev.coracle.examples.Parcels.Milligrams;
@@ -46,6 +47,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -222,6 +224,17 @@ class ReleasedRevisionsTest {
         Path file = folder.resolve("parcels.schema");
         assertThatThrownBy(() -> TestEntities.checkSchema(V2.TYPE, file, V2.WEIGHED))
                 .hasMessageContaining("Milligrams");
+        assertThatCode(() -> TestEntities.checkSchema(V3.TYPE, file, V3.WEIGHED))
+                .doesNotThrowAnyException();
+    }
+
+    @Test
+    @NeedsReleases
+    void theSchemaFileOf07dee10fAcceptsTheTypeOnlyWithItsDeclarations() throws Exception {
+        Path file = Files.copy(Released.file("07dee10f-parcels.schema"), folder.resolve("parcels.schema"));
+        assertThatThrownBy(() -> TestEntities.checkSchema(
+                        EntityType.of("parcels", V3.Parcel.class, V3.Request.class), file, V3.WEIGHED))
+                .hasMessageContaining("was deleted");
         assertThatCode(() -> TestEntities.checkSchema(V3.TYPE, file, V3.WEIGHED))
                 .doesNotThrowAnyException();
     }

@@ -169,7 +169,7 @@ class ClusterHealthTest {
                 warnings,
                 unready,
                 vitals,
-                0,
+                false,
                 0,
                 transfers,
                 0,

@@ -19,8 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Sizes are in bytes. Times are in nanoseconds or ticks, as their names say.
  */
-public final class NodeConfig implements Cloneable {
-    // NB: nothing clones a NodeConfig. It implements Cloneable only to stay compatible with earlier releases.
+public final class NodeConfig {
     final NodeSettings settings;
 
     private NodeConfig(NodeSettings settings) {

@@ -87,7 +87,7 @@ class AutomaticRemovalProcessesTest {
     void anEmptyFounderOfTheLastReleaseWaits() throws Exception {
         founder.destroyForcibly().waitFor();
         awaitVoters(3);
-        founder = Released.start(Released.since("ae09dae9").get(0), StoreMain.class, arguments("empty"));
+        founder = Released.start(Released.newest().get(0), StoreMain.class, arguments("empty"));
         try (Store client =
                 Store.builder().requestTimeout(Duration.ofMillis(300)).connect(to -> to.addresses(addresses.get(0)))) {
             Await.until(

@@ -53,10 +53,6 @@ class FoundersUpgradeTest {
     private final List<Future<Store>> starts = new ArrayList<>();
     private List<String> addresses;
 
-    static List<Path> versions() throws IOException {
-        return Released.oldestAndNewest(Released.versionsWith("store.tar.gz"));
-    }
-
     @BeforeEach
     void chooseAddresses() throws IOException {
         addresses = Ports.addresses(4).stream().sorted().toList();
@@ -73,7 +69,7 @@ class FoundersUpgradeTest {
     }
 
     @ParameterizedTest
-    @MethodSource("versions")
+    @MethodSource("dev.coracle.server.testing.Released#newest")
     @NeedsReleases
     void podsThatKeepOrLoseTheirVolumesStayInTheCluster(Path version) throws Exception {
         startOlder(version, 0, 1, 2);
@@ -98,7 +94,7 @@ class FoundersUpgradeTest {
     }
 
     @ParameterizedTest
-    @MethodSource("versions")
+    @MethodSource("dev.coracle.server.testing.Released#newest")
     @NeedsReleases
     void anOlderLaterPodKeepsEmptiedFoundersFromFounding(Path version) throws Exception {
         startOlder(version, 0, 3);
@@ -106,12 +102,12 @@ class FoundersUpgradeTest {
         for (int pod = 0; pod < 3; pod++) {
             var unused = start(pod, "emptied" + pod);
         }
-        String obstacle = Released.hasFounders(version) ? "a member of the cluster" : "a member of an older version";
         try (Store client =
                 Store.builder().requestTimeout(Duration.ofMillis(300)).connect(to -> to.addresses(addresses.get(0)))) {
             Await.until(
                     "the founders wait for it",
-                    () -> String.valueOf(catchThrowable(client::status)).contains(addresses.get(3) + " (" + obstacle));
+                    () -> String.valueOf(catchThrowable(client::status))
+                            .contains(addresses.get(3) + " (a member of the cluster"));
         }
         assertThat(starts).noneMatch(Future::isDone);
     }

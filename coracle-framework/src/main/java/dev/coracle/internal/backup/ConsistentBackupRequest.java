@@ -46,8 +46,7 @@ public record ConsistentBackupRequest(Step step, long backup, String group, long
         CLOSE,
         /**
          * Asks the host to start or continue delaying changes to the catalogue of groups during the backup; see
-         * {@link GroupCatalogueChangeDelayer}. The older release built from commit 4d560711 supports neither this step
-         * nor the following ones.
+         * {@link GroupCatalogueChangeDelayer}.
          */
         HOLD,
         RESUME,

@@ -128,7 +128,7 @@ public final class ConsistentBackupSender implements AutoCloseable {
      * Returns a new ID for a backup that this host starts itself. A backup that a client starts has a random ID
      * instead, which the client chooses.
      */
-    public long newNumber() {
+    private long newNumber() {
         return numbers.incrementAndGet();
     }
 

@@ -42,8 +42,7 @@ public enum RestoreStep {
      */
     AWAIT,
     /**
-     * Asks a host for its wall-clock time, and for the cluster ID and term of each of its replicas. The older release
-     * built from commit 4d560711 does not support this step.
+     * Asks a host for its wall-clock time, and for the cluster ID and term of each of its replicas.
      */
     TERMS,
     /**

@@ -124,7 +124,7 @@ public final class SnapshotTaker {
                         Duration.ofNanos(leaderTimeoutNanos / 2))
                 .handle((list, error) -> error == null
                         ? list.leader() == member.id()
-                        // Older versions and nodes of raftify (a Rust Raft framework) refuse the request for the member
+                        // Nodes of raftify (a Rust Raft framework) refuse the request for the member
                         // list. If the presumed leader refuses, it is at least running, so assume that it still leads.
                         : presumedLeader
                                 && RpcClientUtils.leaderFailure(error, member.id())

@@ -317,9 +317,7 @@ public final class OnlineRestoreClient {
                                 () -> new IOException(MemberIds.hostNameOf(host) + " has joined meanwhile; try again"));
         return await(calls.run(
                 MemberAdminClient.SNAPSHOT_TIMEOUT,
-                () -> PlacementClient.explained(
-                        CallKind.RESTORE,
-                        address,
+                () -> MemberAdminClient.failingWithIoException(
                         calls.callWhileAlive(hosts.clusterId(), address, CallKind.RESTORE, request.toByteArray()))));
     }
 

@@ -84,14 +84,10 @@ public record QueryTask<R extends @Nullable Object>(
         return consistency == Consistency.LEASE ? CallKind.LEASE_QUERY : CallKind.QUERY;
     }
 
-    /** Falls back to a linearizable query if the local replica has failed, or if an older leader refuses the RPC. */
+    /** Falls back to a linearizable query if the local replica has failed. */
     @Override
     public @Nullable LeaderTask<R> substituteAfter(Failure failure) {
-        boolean fallsBack = switch (consistency) {
-            case LINEARIZABLE -> false;
-            case LEASE -> failure.kind() == Failure.Kind.REFUSED_CONFIG;
-            case STALE -> failure.text().startsWith(FAILED_LOCALLY);
-        };
+        boolean fallsBack = consistency == Consistency.STALE && failure.text().startsWith(FAILED_LOCALLY);
         return fallsBack ? new QueryTask<>(query, results, runner, mayWait) : null;
     }
 

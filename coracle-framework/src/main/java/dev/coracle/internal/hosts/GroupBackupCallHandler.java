@@ -53,13 +53,11 @@ record GroupBackupCallHandler(
      */
     private void sendCatalogue(ByteReader in, Responder responder) throws MalformedException {
         long leftNanos = in.int64("leftNanos");
-        boolean hasEffects = replicas.hasEffects() || (in.hasMore() && replicas.hasUnknownTypes());
-        if (hasEffects && !in.hasMore()) {
+        if (!in.hasMore()) {
             responder.refuse(
-                    "the groups have effects, and this tool would not back them up consistently: use the tool of the hosts' version");
+                    "this tool is too old to back up the groups consistently: use the tool of the hosts' version");
             return;
         }
-        boolean needsCut = hasEffects || (in.hasMore() && replicas.areChanging());
         RaftNode node = root.get();
         if (node == null) {
             responder.refuse(root.notRunning().text());
@@ -68,7 +66,7 @@ record GroupBackupCallHandler(
         node.read(
                 clock.nanoTime() + Math.max(1, Math.min(leftNanos, MAX_READ_NANOS)),
                 ReplyCallbackFactory.of(
-                        index -> responder.answer(new GroupCatalogueResponse(catalogue.state(), needsCut).encode()),
+                        index -> responder.answer(new GroupCatalogueResponse(catalogue.state()).encode()),
                         failure -> responder.refuse(failure.text())));
     }
 

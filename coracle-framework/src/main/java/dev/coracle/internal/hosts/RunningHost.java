@@ -8,14 +8,10 @@ import dev.coracle.StartException;
 import dev.coracle.StopCheck;
 import dev.coracle.World;
 import dev.coracle.internal.application.ExceptionCatchingStorageObserver;
-import dev.coracle.internal.backup.BackupGroupFilter;
-import dev.coracle.internal.backup.ConsistentBackupSender;
-import dev.coracle.internal.backup.ConsistentBackupWriter;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.catalogue.GroupCatalogueCommand;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.hosts.admin.GroupAdminOperations;
@@ -39,8 +35,6 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;
 import dev.coracle.wal.shared.HostStorage;
-import java.io.IOException;
-import java.io.OutputStream;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -59,7 +53,6 @@ public final class RunningHost {
     private final ReplicaPlacementCoordinator placement;
     private final LocalReplicaRegistry replicas;
     private final ReplicaStatusCollector reports;
-    private final ConsistentBackupSender backupSender;
     private final GroupAdminOperations admin;
     private final World.Threads threads;
 
@@ -70,7 +63,6 @@ public final class RunningHost {
         placement = parts.placement();
         replicas = parts.replicas();
         reports = parts.reports();
-        backupSender = parts.cuts();
         admin = parts.admin();
         this.threads = threads;
     }
@@ -188,21 +180,6 @@ public final class RunningHost {
         RequestPromise<T> promise = root.requests().newPromise();
         request.accept(resources.timing.requestDeadlineNanos(), root.requests().newRequest(promise, 0));
         return promise;
-    }
-
-    /**
-     * Writes a backup of this host's replicas. The backup is consistent across groups: if it includes the receipt of a
-     * message, it also includes the sending.
-     */
-    public void backupAtOneMoment(GroupCatalogueState catalogue, BackupGroupFilter selection, OutputStream out)
-            throws IOException, StorageException {
-        new ConsistentBackupWriter(
-                        new InProcessBackupSourceClient(
-                                root.requests(), root.node().id(), placement.editor(), backupSender),
-                        catalogue,
-                        selection,
-                        backupSender.newNumber())
-                .write(out);
     }
 
     /** Restarts a stopped replica, and replies once it has restored its snapshot. */

@@ -197,8 +197,7 @@ public final class GroupRpcDispatcher {
 
     private void snapshot(long deadlineNanos, Responder responder) {
         snapshots.take(deadlineNanos, orRefusal(responder, snapshot -> {
-            // Older versions respond with the snapshot's index only. The extra "true" lets the caller distinguish this
-            // response from theirs.
+            // Clients of 07dee10f take a response without the flag for that of an outdated snapshot.
             responder.answer(new ByteWriter().int64(snapshot.index()).bool(true).toByteArray());
         }));
     }

@@ -1,6 +1,5 @@
 package dev.coracle.internal.records;
 
-import dev.coracle.node.text.Phrase;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
@@ -99,7 +98,7 @@ final class RecordEncoding extends TypeEncoding.Reference {
         boolean mayIgnoreRest = in.mayIgnoreRest;
         if (size > types.length && !mayIgnoreRest) {
             throw new LenientResultDecoder.UnknownComponentsException(type.getSimpleName() + ": the bytes have " + size
-                    + Phrase.UNKNOWN_FIELDS.words() + types.length + ": update this node");
+                    + " components, and this version knows " + types.length + ": update this node");
         }
         in.enter();
         @Nullable Object[] values = new Object[types.length];

@@ -122,13 +122,9 @@ public final class SuccessorFinder {
             return CompletableFuture.completedFuture(false);
         }
         byte[] request = RpcClientUtils.successorProbeRequest(voter, index, timeoutNanos, leaderStops);
+        // A voter that runs raftify lacks the call, and qualifies.
         return local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(timeoutNanos))
-                .handle((response, error) -> error == null || isUnsupported(error));
-    }
-
-    /** Returns whether the voter runs raftify or a release without the call. Such a voter qualifies. */
-    private static boolean isUnsupported(Throwable error) {
-        return RpcClientUtils.is(CallException.Kind.UNKNOWN_METHOD, error)
-                || RpcClientUtils.isUnknownKind(CallKind.AWAIT_APPLIED, RpcClientUtils.text(error));
+                .handle((response, error) ->
+                        error == null || RpcClientUtils.is(CallException.Kind.UNKNOWN_METHOD, error));
     }
 }

@@ -148,7 +148,7 @@ public enum CallKind {
 
     /**
      * Works like {@link #BACKUP} for a hosted group, whose name comes first in the request. The response is empty if
-     * the receiver does not run the group.
+     * the receiver does not run the group. Only clients of 07dee10f and ae09dae9 send it.
      */
     GROUP_BACKUP(76, Role.ADMINISTRATOR, Purpose.OPERATION),
 

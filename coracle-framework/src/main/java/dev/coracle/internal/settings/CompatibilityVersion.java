@@ -22,13 +22,7 @@ import dev.coracle.internal.bytes.ByteWriter;
 public record CompatibilityVersion(int level, boolean onDisk, int application) {
     public static final CompatibilityVersion NONE = new CompatibilityVersion(0, 0);
 
-    /**
-     * The first level, used by the release built from commit 7b47f5f. Members at this level do not support status
-     * requests.
-     */
-    public static final int FIRST_LEVEL = 1;
-
-    /** The second level, used by the release built from commit 50d68251. */
+    /** The highest level whose members cannot report their version. */
     public static final int SECOND_LEVEL = 2;
 
     /**
@@ -108,7 +102,7 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
         if (application > 0) {
             return new CompatibilityVersion(Math.max(level, STATED_LEVEL), application);
         }
-        return level <= FIRST_LEVEL ? NONE : new CompatibilityVersion(level, 0);
+        return level < STATED_LEVEL ? NONE : new CompatibilityVersion(level, 0);
     }
 
     public boolean isNone() {
@@ -150,7 +144,7 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
      * to 3, and uses 4 to mean a disk-based state machine. The result is therefore 4 if {@code onDisk} is true, and
      * otherwise the level capped at 3.
      */
-    public int statedNumber() {
+    private int statedNumber() {
         return onDisk ? STATED_ON_DISK : Math.min(level, STATED_LEVEL);
     }
 
@@ -200,6 +194,20 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
         int stated = in.int32("level");
         ByteReader.require(stated >= 0 && stated != STATED_ON_DISK, "level", stated + " is not a valid level");
         return new CompatibilityVersion(stated, in.int8("onDisk") != 0, application);
+    }
+
+    /** Returns the features that need this version, as the plural subject of an error message. */
+    public String features() {
+        if (application > 0) {
+            return "the commands of application version " + application;
+        } else if (onDisk) {
+            return "state machines on disk";
+        } else if (level == EFFECTS.level) {
+            return "idempotency keys, events, timers and messages";
+        }
+        return level == PLACEMENT.level
+                ? "replica counts and changes of groups"
+                : "the formats of Coracle level " + level;
     }
 
     /**

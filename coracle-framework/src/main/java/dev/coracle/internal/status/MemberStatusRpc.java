@@ -64,10 +64,9 @@ public final class MemberStatusRpc {
 
     /** Returns the report for a member that did not respond, or does not support the call. */
     static MemberReport silent(Member member, String reason) {
-        boolean old = RpcClientUtils.isUnknownKind(CallKind.STATUS, reason);
         return new MemberReport(
                 member,
-                old ? UNSUPPORTED : reason,
+                reason,
                 "",
                 0,
                 0,
@@ -80,10 +79,10 @@ public final class MemberStatusRpc {
                 List.of(),
                 "",
                 Vitals.UNKNOWN,
-                old ? CompatibilityVersion.FIRST_LEVEL : 0,
+                false,
                 0,
                 List.of(),
-                old ? CompatibilityVersion.FIRST_LEVEL : 0,
+                0,
                 Heap.UNKNOWN,
                 0,
                 List.of(),
@@ -119,7 +118,7 @@ public final class MemberStatusRpc {
                 status.warnings(),
                 status.activity().unreadyReason(),
                 status.activity().vitals(),
-                stated.statedNumber(),
+                stated.onDisk(),
                 stated.application(),
                 transfers,
                 stated.level(),
@@ -237,7 +236,7 @@ public final class MemberStatusRpc {
                 warnings,
                 unreadyReason,
                 vitals,
-                stated.statedNumber(),
+                stated.onDisk(),
                 stated.application(),
                 transfers,
                 stated.level(),

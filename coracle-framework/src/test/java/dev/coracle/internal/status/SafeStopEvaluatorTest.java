@@ -42,7 +42,7 @@ class SafeStopEvaluatorTest {
                 List.of(warnings),
                 "",
                 Vitals.UNKNOWN,
-                0,
+                false,
                 0,
                 List.of(),
                 0,

@@ -50,9 +50,6 @@ public enum Phrase {
     /** Occurs in the error message if moving all replicas off a host (draining it) has timed out. */
     STILL_DRAINING("have not given up"),
 
-    /** Starts the error of a backup that found no running replica of a group. */
-    GROUP_DOWN("no host can back up"),
-
     /** Occurs in the error with which a host rejects a request that is meant for a standalone member. */
     IS_HOST("this is a RaftHost"),
 
@@ -73,9 +70,6 @@ public enum Phrase {
     /** Starts the refusal of an idempotency key that belongs to another command. */
     REUSED_KEY("key: it was already used by another command"),
 
-    /** Occurs in the error for a record with more fields than its reader knows. */
-    UNKNOWN_FIELDS(" components, and this version knows "),
-
     /** Starts the refusal of a call to a group that accepts only commands. */
     NO_CALLS("the group takes no calls"),
 
@@ -94,10 +88,6 @@ public enum Phrase {
     /** Starts the refusal of a query to a state machine that answers none. */
     NO_QUERIES("the state machine does not support client queries"),
 
-    /**
-     * Occurs in the error message if a host's Coracle version is too old to support a request about replica placement.
-     */
-    OLDER_HOST("runs an older Coracle"),
     /** Occurs in the response to a request that must be retried once a leader's running tasks have finished. */
     AWAITS_TASKS("a leader is waiting for its running tasks");
 

@@ -23,20 +23,17 @@ class PhraseTest {
                         "MORE_REPLICAS_WARN < more replicas have warnings>",
                         "HOST_SILENT <it does not answer>",
                         "STILL_DRAINING <have not given up>",
-                        "GROUP_DOWN <no host can back up>",
                         "IS_HOST <this is a RaftHost>",
                         "CALLER_EXPECTS <the caller expects >",
                         "HOST_KIND <a RaftHost>",
                         "HUNG_CALL <the call has hung>",
                         "REUSED_KEY <key: it was already used by another command>",
-                        "UNKNOWN_FIELDS < components, and this version knows >",
                         "NO_CALLS <the group takes no calls>",
                         "UNDECODABLE_CALL <the call cannot be decoded>",
                         "DISPUTED_LEADER < is the leader according to >",
                         "QUERY_THREW <the query threw: >",
                         "QUERY_NOT_RETRIED <, so it is not repeated at another member>",
                         "NO_QUERIES <the state machine does not support client queries>",
-                        "OLDER_HOST <runs an older Coracle>",
                         "AWAITS_TASKS <a leader is waiting for its running tasks>");
     }
 }

@@ -53,8 +53,7 @@ final class GroupMetadataBenchmark {
                                     Map.of(),
                                     List.of(),
                                     Set.of()))),
-            Map.of(),
-            Set.of());
+            Map.of());
 
     private GroupMetadataBenchmark(int groups) {
         catalogues.forEach(catalogue -> catalogue.follow(new ConfState(HOSTS, List.of(), List.of(), List.of(), false)));

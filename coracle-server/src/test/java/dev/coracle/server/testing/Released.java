@@ -19,16 +19,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The releases in {@code shared/released}: a folder each, with its jars and the data that its members wrote. A method
+ * The releases in {@code shared/released}: a folder each, with the data that its members wrote, and possibly its jars. A method
  * that selects releases skips the calling test if it finds none. Annotate such a test with {@link NeedsReleases}.
  */
 public final class Released {
     /** The releases in their order. One that is not listed counts as newer than these. */
     private static final List<String> ORDER = readOrder();
 
-    /** Whether tests run only the newest release's code. They still open the stored data of every release. */
-    private static final boolean RUNS_ONLY_NEWEST = Boolean.getBoolean("coracle.newest.release.only");
-
+    private static final String JAR = "coracle-0.1.0-SNAPSHOT.jar";
     private static final Path FOLDER = Path.of(System.getProperty("coracle.shared", "."), "released");
 
     private Released() {}
@@ -69,51 +67,20 @@ public final class Released {
         return rank < 0 ? ORDER.size() : rank;
     }
 
-    /** The newest version. Older ones run beside this one only where they differ; the data of all are opened. */
+    /** Returns the newest release that has jars, which is the only one that runs beside this build. */
     public static List<Path> newest() throws IOException {
-        List<Path> versions = versions();
+        List<Path> versions = versionsWith(JAR);
         return List.of(versions.get(versions.size() - 1));
     }
 
-    /** Returns the releases with effects and placement, which are one for each level from 7 on. */
-    public static List<Path> withPlacement() throws IOException {
-        return since("4d560711");
+    /** Returns the last release below level 10, whose processes are refused. */
+    public static List<Path> belowLevel10() throws IOException {
+        return matching(version -> version.endsWith("ead0210e") && has(version, JAR));
     }
 
-    /** Returns the releases whose code a test of every release runs. */
-    public static List<Path> runnable() throws IOException {
-        return RUNS_ONLY_NEWEST ? newest() : versions();
-    }
-
-    /** Returns the {@linkplain #runnable runnable} releases from the given one on. */
-    public static List<Path> since(String commit) throws IOException {
-        return runnable().stream().filter(version -> isAtLeast(version, commit)).toList();
-    }
-
-    /** Returns whether a release is the given one or a later one. */
-    public static boolean isAtLeast(Path version, String commit) {
-        return rank(version) >= ORDER.indexOf(commit);
-    }
-
-    /** For what the first version, which knows the fewest calls and formats, does differently. */
-    public static List<Path> oldestAndNewest() throws IOException {
-        return oldestAndNewest(versions());
-    }
-
-    /** Returns the first and the last of some releases, and the newest release, if they are {@link #runnable}. */
-    public static List<Path> oldestAndNewest(List<Path> versions) throws IOException {
-        List<Path> chosen = List.of(versions.get(0), versions.get(versions.size() - 1), newest().get(0));
-        return runnable().stream().filter(chosen::contains).toList();
-    }
-
-    /** Whether the members of a version can say which founders they have. */
-    public static boolean hasFounders(Path version) {
-        return isAtLeast(version, "a5da3a54");
-    }
-
-    /** Whether the members of a version state their level and compare their states. The first two releases do neither. */
-    public static boolean hasLevels(Path version) {
-        return isAtLeast(version, "86047c16");
+    /** Returns a file that belongs to no release's folder. */
+    public static Path file(String name) {
+        return FOLDER.resolve(name);
     }
 
     /** Unpacks the directories {@code name} of a version to a folder and returns the text of what they must contain. */

@@ -313,7 +313,7 @@ final class HarnessBugs {
                     "a joiner's version is not checked",
                     VERSIONS,
                     "internal/version/DataDirectoryDowngradeGuard.java",
-                    "if (floor.isNone()) {",
+                    "if (directory.member().dialect() != Dialect.NATIVE) {",
                     "if (floor.level() >= 0) {"),
             new Mutant(
                     "an id is given away twice",

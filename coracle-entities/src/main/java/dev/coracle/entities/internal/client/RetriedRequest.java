@@ -1,7 +1,6 @@
 package dev.coracle.entities.internal.client;
 
 import dev.coracle.RaftException;
-import dev.coracle.node.text.Phrase;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,13 +62,7 @@ final class RetriedRequest<T> {
             } catch (CompletionException e) {
                 RaftException failure = RaftException.of(e);
                 if (isFinal(failure, attempts)) {
-                    String text = String.valueOf(failure.getMessage());
-                    throw new IOException(
-                            subject + ": "
-                                    + (Phrase.UNDECODABLE_CALL.isIn(text)
-                                            ? "its leader runs an earlier release of Coracle; upgrade all hosts first"
-                                            : text),
-                            failure);
+                    throw new IOException(subject + ": " + failure.getMessage(), failure);
                 }
                 attempt = sender.get();
             }

@@ -72,9 +72,7 @@ public final class MessageAckFetcher {
 
     private void ask(InterGroupMessageBatch batch, long deadlineNanos, Reply<?> reply, LongConsumer next) {
         OutboxQueueId address = OutboxQueueId.ofGroup(batch.senderName());
-        // A cluster ID of 0 means that the sender runs an older release (level 7), which cannot be asked which messages
-        // it has received.
-        if (isFromOwnSet(batch) || batch.senderCluster() == 0 || !state.hasPending(address)) {
+        if (isFromOwnSet(batch) || !state.hasPending(address)) {
             next.accept(deadlineNanos);
             return;
         }

@@ -167,8 +167,8 @@ public final class MessageGapTracker {
         } else if (state.positions().delivered().containsKey(group)) {
             proposals.propose(new EffectLogEntry.AcceptGap(group), deadlineNanos, reply);
         } else {
-            reply.failed(ReplyCallbackFactory.refused("the sender knows of no message to \"" + group
-                    + "\". Accept this gap when a message is pending, or after `cluster require --level 8`"));
+            reply.failed(ReplyCallbackFactory.refused(
+                    "the sender knows of no message to \"" + group + "\". Accept this gap when a message is pending"));
         }
     }
 }

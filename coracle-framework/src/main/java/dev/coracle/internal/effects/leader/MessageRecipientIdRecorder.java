@@ -79,9 +79,7 @@ public final class MessageRecipientIdRecorder {
                 || !isCurrent(state.origin().group(), ownCluster, catalogue)) {
             return null;
         }
-        boolean fits = binding.cluster() == recipients.clusterId()
-                ? binding.equals(bindingTo(first))
-                : !recipients.mayBeDeleted();
+        boolean fits = binding.cluster() == recipients.clusterId() && binding.equals(bindingTo(first));
         LeaderRequestRouter route = fits ? recipients.routeTo(group) : null;
         return route == null ? null : new Target(route, ownCluster, group.clusterId());
     }
@@ -137,7 +135,7 @@ public final class MessageRecipientIdRecorder {
 
     private void correct(String name, long deadlineNanos, Reply<?> reply, Runnable next) {
         GroupCatalogueState catalogue = recipients.catalogue();
-        EffectLogEntry entry = recipients.mayBeDeleted() && catalogue.has(name) ? correction(name, catalogue) : null;
+        EffectLogEntry entry = catalogue.has(name) ? correction(name, catalogue) : null;
         if (entry == null) {
             next.run();
         } else if (awaitsRestore(name, catalogue) && !mayForget(name)) {
@@ -226,13 +224,10 @@ public final class MessageRecipientIdRecorder {
             return null;
         }
         int shards = catalogue.shards().getOrDefault(name, 0);
-        if (recipients.mayBeDeleted()) {
-            boolean isCurrent = binding != null
-                    && binding.cluster() == recipients.clusterId()
-                    && (binding.group() > first.id() || binding.equals(bindingTo(first)));
-            return isCurrent ? null : new EffectLogEntry.Bind(name, shards, bindingTo(first));
-        }
-        return binding == null ? new EffectLogEntry.Resolve(name, shards) : null;
+        boolean isCurrent = binding != null
+                && binding.cluster() == recipients.clusterId()
+                && (binding.group() > first.id() || binding.equals(bindingTo(first)));
+        return isCurrent ? null : new EffectLogEntry.Bind(name, shards, bindingTo(first));
     }
 
     /**

@@ -31,10 +31,7 @@ public interface MessageRecipientLookup {
         reply.done(catalogue());
     }
 
-    /**
-     * Returns whether groups may be deleted in this cluster, which is the case once the cluster has switched to a data
-     * format version that supports deletion.
-     */
+    /** Returns whether groups may be deleted in this cluster, which is the case on hosts. */
     default boolean mayBeDeleted() {
         return false;
     }

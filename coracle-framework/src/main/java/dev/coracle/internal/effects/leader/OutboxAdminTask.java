@@ -36,8 +36,7 @@ public record OutboxAdminTask(
         ACCEPT_GAP,
         MARK,
         /**
-         * Checks whether any messages to a group have been lost. This action and the ones below it require a member
-         * that supports level 8.
+         * Checks whether any messages to a group have been lost.
          */
         COMPARE,
         /**

@@ -6,12 +6,10 @@ import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
 import dev.coracle.internal.status.SerializablePlacementDetails.GroupSize;
-import dev.coracle.node.text.Phrase;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -24,10 +22,9 @@ import org.jspecify.annotations.Nullable;
  * @param members the IDs of all hosts, whether or not they vote
  * @param profiles each host's report, by host ID; unreachable hosts are missing
  * @param zones the last known zone of each host, including unreachable ones
- * @param older the hosts that are running but sent no report, because their version does not support placement
  */
 public record HostZonesAndCapacities(
-        List<Long> members, Map<Long, HostPlacementInfo> profiles, Map<Long, String> zones, Set<Long> older) {
+        List<Long> members, Map<Long, HostPlacementInfo> profiles, Map<Long, String> zones) {
     public HostResourceReport figuresOf(long host) {
         HostPlacementInfo profile = profiles.get(host);
         return profile == null ? HostResourceReport.UNKNOWN : profile.figures();
@@ -43,8 +40,7 @@ public record HostZonesAndCapacities(
     }
 
     /**
-     * Returns a group's size, or zero if no host reports it. Hosts that run an older version report no sizes, but their
-     * replicas must still be movable.
+     * Returns a group's size, or zero if no host reports it.
      */
     public GroupSize sizeOf(GroupMetadata group) {
         return reportedSize(group).orElse(new GroupSize(0, 0));
@@ -159,8 +155,7 @@ public record HostZonesAndCapacities(
     public @Nullable String refusal(long host, String type) {
         HostPlacementInfo profile = profiles.get(host);
         if (profile == null) {
-            return MemberIds.hostNameOf(host)
-                    + (older.contains(host) ? " " + Phrase.OLDER_HOST.words() : " does not answer");
+            return MemberIds.hostNameOf(host) + " does not answer";
         } else if (lacks(host, type)) {
             return MemberIds.hostNameOf(host) + " has no type \"" + type + "\"";
         }

@@ -118,9 +118,8 @@ public record PlacementStatusBuilder(
                         + trouble);
             }
         }
-        List<Long> silent = state.hosts().stream()
-                .filter(host -> !survey.answers(host) && !survey.older().contains(host))
-                .toList();
+        List<Long> silent =
+                state.hosts().stream().filter(host -> !survey.answers(host)).toList();
         for (long host : survey.members()) {
             if (!silent.isEmpty()
                     && !state.hosts().contains(host)
@@ -142,9 +141,8 @@ public record PlacementStatusBuilder(
     }
 
     private PlacementStatus.Host host(long id, FailedReplicaMoveIndex failures) {
-        String silence = survey.older().contains(id) ? "it " + Phrase.OLDER_HOST.words() : Phrase.HOST_SILENT.words();
         HostPlacementInfo profile = survey.profiles().get(id);
-        String problem = profile == null ? silence : profile.shortage();
+        String problem = profile == null ? Phrase.HOST_SILENT.words() : profile.shortage();
         if (problem.isEmpty() && !state.hosts().contains(id)) {
             problem = "it does not vote";
         } else if (problem.isEmpty() && state.groups().census().replicasOn(id) >= GroupCatalogueState.MAX_REPLICAS) {

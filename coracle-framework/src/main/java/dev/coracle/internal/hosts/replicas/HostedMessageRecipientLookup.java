@@ -6,7 +6,6 @@ import dev.coracle.internal.effects.leader.MessageRecipientLookup;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.node.Reply;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +16,6 @@ final class HostedMessageRecipientLookup implements MessageRecipientLookup {
     private final LongSupplier clusterId;
     private final GroupTypeRegistry types;
     private final GroupCatalogueUpdater updater;
-    private final BooleanSupplier mayDelete;
 
     /** The latest version of the cluster's group metadata to which this host has adjusted its replicas. */
     private volatile GroupCatalogueState catalogue = GroupCatalogueState.EMPTY;
@@ -26,13 +24,11 @@ final class HostedMessageRecipientLookup implements MessageRecipientLookup {
             Function<GroupMetadata, @Nullable LeaderRequestRouter> routes,
             LongSupplier clusterId,
             GroupTypeRegistry types,
-            GroupCatalogueUpdater updater,
-            BooleanSupplier mayDelete) {
+            GroupCatalogueUpdater updater) {
         this.routes = routes;
         this.clusterId = clusterId;
         this.types = types;
         this.updater = updater;
-        this.mayDelete = mayDelete;
     }
 
     void follow(GroupCatalogueState state) {
@@ -56,7 +52,7 @@ final class HostedMessageRecipientLookup implements MessageRecipientLookup {
 
     @Override
     public boolean mayBeDeleted() {
-        return mayDelete.getAsBoolean();
+        return true;
     }
 
     @Override

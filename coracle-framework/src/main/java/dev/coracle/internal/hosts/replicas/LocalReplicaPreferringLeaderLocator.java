@@ -69,9 +69,7 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
             return null;
         } else if (task instanceof DeliverMessagesTask deliver
                 && deliver.delivery().recipientCluster() != group.clusterId()) {
-            // The recipient group has been replaced by another group with the same name. The sender must detect this,
-            // because a receiving host of an older release (data format version 7) would deliver the messages to the
-            // new group.
+            // The recipient group has been replaced by another group with the same name.
             attempt.giveUp(ReplyCallbackFactory.refused("the recipient has been replaced"));
             return null;
         } else if (local != null

@@ -16,7 +16,6 @@ import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.records.ClientSchema;
 import dev.coracle.internal.request.LeaderRequestRouter;
-import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.GroupTypeSettings;
 import dev.coracle.node.StorageException;
 import java.util.HashMap;
@@ -93,12 +92,7 @@ public final class LocalReplicaRegistry {
         this.files = files;
         this.types = types;
         this.reports = reports;
-        recipients = new HostedMessageRecipientLookup(
-                this::routeTo,
-                factory::clusterId,
-                types,
-                updater,
-                () -> factory.requires(CompatibilityVersion.PLACEMENT));
+        recipients = new HostedMessageRecipientLookup(this::routeTo, factory::clusterId, types, updater);
         types.plans().forEach((name, plan) -> own.put(name, newSlot(name, plan)));
     }
 
@@ -248,31 +242,15 @@ public final class LocalReplicaRegistry {
 
     /**
      * Returns whether any group in the cluster may have effects. That is assumed if a local replica has enabled
-     * effects, or if one of this host's group types can produce them. It is also assumed if a group has an unknown type
-     * and the cluster's format level supports effects.
+     * effects, or if one of this host's group types can produce them. It is also assumed if a group has an unknown type.
      */
     public boolean hasEffects() {
         return types.hasEffects()
-                || (factory.requires(CompatibilityVersion.EFFECTS) && hasUnknownTypes())
+                || lifecycles.values().stream().anyMatch(ReplicaLifecycleManager::lacksType)
                 || lifecycles.values().stream()
                         .map(ReplicaLifecycleManager::running)
                         .anyMatch(engine -> engine != null
                                 && engine.effects().state().origin().hasBegun());
-    }
-
-    /**
-     * Returns whether the set of groups may change while the cluster runs. True if this host has registered a group
-     * type for creating groups at run time, or if a group has ever been created, deleted, restored or moved at run
-     * time.
-     */
-    public boolean areChanging() {
-        return factory.requires(CompatibilityVersion.PLACEMENT)
-                || types.replicas().keySet().stream().anyMatch(types::isRegistered);
-    }
-
-    /** Returns whether the cluster has a group whose type this host's application has not registered. */
-    public boolean hasUnknownTypes() {
-        return lifecycles.values().stream().anyMatch(ReplicaLifecycleManager::lacksType);
     }
 
     /**

@@ -351,11 +351,6 @@ public final class ReplicaFactory {
         return root.identity().clusterId();
     }
 
-    /** Returns whether the minimum version that all hosts must run is at least {@code version}. */
-    boolean requires(CompatibilityVersion version) {
-        return root.versions().required().covers(version);
-    }
-
     private SplittableRandom newRandom() {
         synchronized (random) {
             return random.split();

@@ -30,13 +30,12 @@ record InitialReplicaPlacementPlanner(HostPlacementInfoCollector survey, Map<Str
             GroupCatalogueState state, GroupCatalogueCommand.Declare missing, HostZonesAndCapacities answers) {
         List<Long> silent = answers.silent();
         if (!silent.isEmpty() && !state.hasAssignments()) {
-            // This would be the cluster's first group with a fixed number of replicas, which needs a higher format
-            // level. Wait until every host has responded and is known to support that version.
+            // The cluster's first groups with a fixed number of replicas wait for hosts that are still starting, so
+            // that they are spread over all hosts.
             return new Draft(
                     null,
                     Map.of(),
-                    "the first group with a number of replicas needs all hosts, and these do not answer or run an older Coracle: "
-                            + silent,
+                    "the first group with a number of replicas needs all hosts, and these do not answer : " + silent,
                     false);
         }
         PlacementPlanner planner = new PlacementPlanner(state, answers);

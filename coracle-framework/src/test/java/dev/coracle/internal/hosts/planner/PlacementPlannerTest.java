@@ -50,7 +50,6 @@ class PlacementPlannerTest {
     private final Set<Long> full = new HashSet<>();
     private final Set<Long> withoutTypes = new HashSet<>();
     private String leaderZone = "";
-    private final Set<Long> older = new HashSet<>();
     private final Set<Long> leaderless = new HashSet<>();
     private final List<FailedReplicaMove> failures = new ArrayList<>();
 
@@ -99,7 +98,7 @@ class PlacementPlannerTest {
                         id == 1 ? failures : List.of(),
                         Set.of())));
         profiles.keySet().removeAll(silent);
-        return new HostZonesAndCapacities(List.copyOf(zones.keySet()), profiles, zones, older);
+        return new HostZonesAndCapacities(List.copyOf(zones.keySet()), profiles, zones);
     }
 
     private HostResourceReport figures(long host) {
@@ -529,14 +528,6 @@ class PlacementPlannerTest {
                 .contains(
                         "\"orders\" has a move that cannot complete: it has no leader",
                         "host 5 cannot become a voter or receive");
-    }
-
-    @Test
-    void anOlderHostIsCalledOlder() {
-        addHosts("", "");
-        silent.add(2L);
-        older.add(2L);
-        assertThat(status().hosts().get(1).problem()).isEqualTo("it runs an older Coracle");
     }
 
     @Test

@@ -8,7 +8,6 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.coracle.RaftException;
-import dev.coracle.node.text.Phrase;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -40,12 +39,8 @@ public final class EntityJsonView {
 
     /** Returns an instance without values, whose error message says why the leader could not provide them. */
     public static EntityJsonView unavailable(RaftException failure) {
-        String text = String.valueOf(failure.getMessage());
         EntityJsonView values = new EntityJsonView();
-        values.errors.add("the tables and JSON values are missing: "
-                + (Phrase.UNDECODABLE_CALL.isIn(text)
-                        ? "the shard's leader runs an earlier release of Coracle; upgrade all hosts to see them"
-                        : text));
+        values.errors.add("the tables and JSON values are missing: " + failure.getMessage());
         return values;
     }
 

@@ -3,13 +3,11 @@ package dev.coracle.server.internal.memstore;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.coracle.Codec;
 import dev.coracle.MemberReport;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.RaftException;
-import dev.coracle.codec.Bincode;
-import dev.coracle.codec.CodecException;
+import dev.coracle.StartException;
 import dev.coracle.server.internal.settings.RaftifyConfig;
 import dev.coracle.server.testing.NeedsReleases;
 import dev.coracle.server.testing.Released;
@@ -19,6 +17,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -36,12 +35,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine;
 
-/** Upgrades three members of the oldest and of the newest release, the leader first, while values are inserted and deleted. */
+/** Upgrades three members of the newest release, the leader first, while values are inserted and deleted. */
 @Tag("long")
 @Tag("every-commit")
 @Timeout(180)
 class MemstoreUpgradeTest {
-    private static final String WITHOUT_DELETIONS = "7b47f5f";
     private static final String ANSWER = "answer: ";
     private static final int SEGMENT_BYTES = 4 << 20;
     private static final PutOrDeleteCommand DELETE = new PutOrDeleteCommand(0, null, null);
@@ -53,25 +51,21 @@ class MemstoreUpgradeTest {
     public static final class OldMembers {
         private OldMembers() {}
 
-        /** The arguments are the release and the founder's address. */
+        /** The argument is the founder's address. */
         public static void main(String[] arguments) throws Exception {
-            boolean deletes = !arguments[0].equals(WITHOUT_DELETIONS);
             Map<String, Raft<MapCommand, Boolean, InMemoryMapStateMachine>> running = new HashMap<>();
             BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
             for (String line = input.readLine(); line != null; line = input.readLine()) {
                 String[] member = line.split("\t", -1);
                 try (Raft<MapCommand, Boolean, InMemoryMapStateMachine> raft = running.remove(line)) {
                     if (raft == null) {
-                        var builder = Raft.builder(
-                                        new InMemoryMapStateMachine(),
-                                        deletes ? MapCommand.CODEC : new InsertsOnly(),
-                                        deletes ? MapCommand.RESULT : new NoResult())
+                        var builder = Raft.builder(new InMemoryMapStateMachine(), MapCommand.CODEC, MapCommand.RESULT)
                                 .dataDirectory(Path.of(member[0]))
                                 .raftAddress(member[1])
                                 .segmentBytes(SEGMENT_BYTES)
                                 .requestTimeout(Duration.ofSeconds(30));
                         running.put(
-                                line, (member[1].equals(arguments[1]) ? builder : builder.join(arguments[1])).start());
+                                line, (member[1].equals(arguments[0]) ? builder : builder.join(arguments[0])).start());
                     } else {
                         // Fails if the member has stopped, or cannot apply the log.
                         raft.read(InMemoryMapStateMachine::pin).join();
@@ -83,37 +77,6 @@ class MemstoreUpgradeTest {
                 System.out.println(ANSWER + "done");
             }
             System.exit(0);
-        }
-    }
-
-    /** The commands of the first release, whose members propose nothing here. */
-    private static final class InsertsOnly implements Codec<MapCommand> {
-        @Override
-        public byte[] encode(MapCommand command) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public MapCommand decode(byte[] bytes) {
-            Bincode.Reader in = new Bincode.Reader(bytes);
-            try {
-                in.variant(1, "command");
-                return new InsertCommand(in.u64("key"), in.string("value"));
-            } catch (CodecException e) {
-                throw new IllegalArgumentException(e);
-            }
-        }
-    }
-
-    private static final class NoResult implements Codec<Boolean> {
-        @Override
-        public byte[] encode(Boolean result) {
-            return new byte[0];
-        }
-
-        @Override
-        public Boolean decode(byte[] bytes) {
-            return true;
         }
     }
 
@@ -137,34 +100,32 @@ class MemstoreUpgradeTest {
     }
 
     @ParameterizedTest
-    @MethodSource("dev.coracle.server.testing.Released#oldestAndNewest()")
+    @MethodSource("dev.coracle.server.testing.Released#newest")
     @NeedsReleases
     void noMemberStops(Path version) throws Exception {
-        boolean deletes = !version.endsWith(WITHOUT_DELETIONS);
         addresses = Ports.addresses(3);
-        old = Released.start(version, OldMembers.class, version.getFileName().toString(), addresses.get(0));
+        old = Released.start(version, OldMembers.class, addresses.get(0));
         for (int id = 1; id <= 3; id++) {
             assertThat(toggleOld(id)).isEqualTo("done");
         }
         CompletableFuture<Void> load = CompletableFuture.runAsync(this::load, task -> new Thread(task).start());
 
         upgrade(1);
-        checkDeletion(1, deletes);
+        checkDeletion(1);
         List<MemberReport> reports = upgraded.get(1).reports().join();
-        assertThat(reports.get(2).isOld()).isEqualTo(!deletes);
         assertThat(MemberReport.problems(reports)).noneMatch(problem -> problem.contains("does not answer"));
         Await.until("the upgraded member leads", () -> succeeds(upgraded.get(1).transferLeadership(1)));
-        checkDeletion(1, deletes);
+        checkDeletion(1);
         upgrade(2);
-        checkDeletion(2, deletes);
+        checkDeletion(2);
 
         // The leader restarts while the last old member is down.
         assertThat(toggleOld(3)).isEqualTo("done");
         upgraded.remove(1).close();
         start(1);
-        checkDeletion(1, deletes);
+        checkDeletion(1);
         start(3);
-        checkDeletion(1, true);
+        checkDeletion(1);
         Await.until("the load deletes", () -> expected.containsValue(false));
 
         over = true;
@@ -178,29 +139,63 @@ class MemstoreUpgradeTest {
     }
 
     @ParameterizedTest
-    @MethodSource("dev.coracle.server.testing.Released#oldestAndNewest()")
+    @MethodSource("dev.coracle.server.testing.Released#newest")
     @NeedsReleases
     void aRequiredVersionKeepsReleasedMembersOut(Path version) throws Exception {
         addresses = Ports.addresses(3);
-        old = Released.start(version, OldMembers.class, version.getFileName().toString(), addresses.get(0));
+        old = Released.start(version, OldMembers.class, addresses.get(0));
         assertThat(toggleOld(1)).isEqualTo("done");
         var second = versioned(2).join(addresses.get(0)).start();
         upgraded.put(2, second);
-        boolean hasLevels = Released.hasLevels(version);
-        assertRefused(second, hasLevels ? "1 has application version 0" : "the leader, member 1");
+        assertRefused(second, "1 has application version 0");
         Await.until("the new member leads", () -> succeeds(second.transferLeadership(2)));
-        assertRefused(second, hasLevels ? "member 1 has application version 0" : "member 1 has Coracle level");
+        assertRefused(second, "member 1 has application version 0");
 
         assertThat(toggleOld(1)).isEqualTo("done");
         versioned(1).start().close();
         assertThat(toggleOld(1)).as("the way back is open").isEqualTo("done");
         assertThat(toggleOld(1)).isEqualTo("done");
         upgraded.put(1, versioned(1).start());
-        checkDeletion(2, true);
+        checkDeletion(2);
 
         assertThat(toggleOld(3)).contains("the cluster requires application version 1");
         upgraded.remove(1).close();
-        assertThat(toggleOld(1)).contains(hasLevels ? "is too old for" : "has format 2");
+        assertThat(toggleOld(1)).contains("is too old for");
+    }
+
+    @ParameterizedTest
+    @MethodSource("dev.coracle.server.testing.Released#belowLevel10")
+    @NeedsReleases
+    void aReleaseBelowLevel10IsRefusedAndItsDirectoriesAreOpened(Path version) throws Exception {
+        addresses = Ports.addresses(4);
+        old = Released.start(version, OldMembers.class, addresses.get(0));
+        for (int id : List.of(1, 2, 3, 2)) {
+            assertThat(toggleOld(id)).isEqualTo("done");
+        }
+        assertThatThrownBy(builder(2)::start)
+                .isInstanceOf(StartException.class)
+                .hasMessageContainingAll("member 1 at " + addresses.get(0), "below level 10", "stop all members");
+        assertThat(toggleOld(2)).as("the refused start has changed nothing").isEqualTo("done");
+
+        assertThat(toggleOld(3)).isEqualTo("done");
+        assertThat(toggleOld(1)).isEqualTo("done");
+        old.destroyForcibly().waitFor();
+        upgraded.put(1, builder(1).start());
+        upgraded.put(2, builder(2).start());
+        Await.until(
+                "two of three members raise the level",
+                () -> Files.readString(folder.resolve("m1/cluster")).contains("lowest-level=10"));
+        upgraded.get(1).propose(new InsertCommand(7, "new")).join();
+
+        old = Released.start(version, OldMembers.class, addresses.get(0));
+        assertThat(toggleOld(4)).contains("has Coracle level 9: upgrade it before it joins");
+        // The member stops during its start or soon after it.
+        String start = toggleOld(3);
+        assertThat(start.equals("done") ? toggleOld(3) : start)
+                .contains("requires Coracle level 10", "start that version or a newer one");
+        old.destroyForcibly().waitFor();
+        upgraded.put(3, builder(3).start());
+        assertThat(upgraded.get(3).read(map -> map.get(7)).join()).isEqualTo("new");
     }
 
     private String toggleOld(int id) throws IOException {
@@ -239,13 +234,8 @@ class MemstoreUpgradeTest {
         Await.until("the load goes on", () -> expected.size() > before + 10);
     }
 
-    private void checkDeletion(int id, boolean accepted) throws Exception {
-        if (accepted) {
-            Await.until(
-                    "a deletion is accepted", () -> succeeds(upgraded.get(id).propose(DELETE)));
-        } else {
-            assertRefused(upgraded.get(id), "3 has Coracle level 1");
-        }
+    private void checkDeletion(int id) throws Exception {
+        Await.until("a deletion is accepted", () -> succeeds(upgraded.get(id).propose(DELETE)));
     }
 
     private static void assertRefused(Raft<MapCommand, Boolean, InMemoryMapStateMachine> member, String reason) {

@@ -44,14 +44,6 @@ class ReleasedMemstoreTest {
 
     private final List<Process> processes = new ArrayList<>();
 
-    static List<Path> versionsWithLevels() throws IOException {
-        return Released.matching(Released::hasLevels);
-    }
-
-    static List<Path> versionsBeforeLevels() throws IOException {
-        return Released.matching(version -> !Released.hasLevels(version));
-    }
-
     static List<Path> versionsWithBackup() throws IOException {
         return Released.versionsWith("native.backup");
     }
@@ -65,19 +57,10 @@ class ReleasedMemstoreTest {
         processes.forEach(Process::destroyForcibly);
     }
 
-    @Tag("long")
-    @Tag("every-commit")
-    @ParameterizedTest
-    @MethodSource("versionsBeforeLevels")
-    @NeedsReleases
-    void aClusterOfTheFirstReleasesGoesOn(Path version, @TempDir Path folder) throws Exception {
-        aClusterGoesOn(version, folder);
-    }
-
     /** The first and the third are the program with the settings of then, the second is a program of a user's own. */
     @Tag("slow")
     @ParameterizedTest
-    @MethodSource("versionsWithLevels")
+    @MethodSource("dev.coracle.server.testing.Released#versions")
     @NeedsReleases
     void aClusterGoesOn(Path version, @TempDir Path folder) throws Exception {
         Map<String, String> contents = Released.unpack(version, "native", folder);

@@ -34,7 +34,7 @@ class MemberHeapSizesTest {
                 List.of(),
                 "",
                 Vitals.UNKNOWN,
-                0,
+                false,
                 0,
                 List.of(),
                 0,
