@@ -158,8 +158,7 @@ class MutatedEncodingsTest {
                 confirmed,
                 new ClusterIdentityFile.Past(new TreeSet<>(List.of(4L)), 5),
                 new CompatibilityVersion(3, 2),
-                "application:a.b=c",
-                new ClusterIdentityFile.Founding(3, 9));
+                "application:a.b=c");
         FileDisk disk = new FileDisk();
         sound.write(disk, directory);
         Path file = directory.resolve(ClusterIdentityFile.NAME);

@@ -126,8 +126,7 @@ public interface EntityAdmin {
      * all tasks. Attempts that are already running continue.
      *
      * <p>When a paused timer or message becomes due, it is set aside as {@link ParkedWork} instead of being run. A paused
-     * message also blocks later messages to the same entity. This operation is available only after the cluster's
-     * minimum data format version (format level) has been raised to 9.
+     * message also blocks later messages to the same entity.
      *
      * @param commandClass the simple name of the class, or {@link #ALL_CLASSES}
      * @return a future that completes when all shards have stored the pause. If it fails, some shards may be paused
@@ -164,8 +163,7 @@ public interface EntityAdmin {
      *
      * @param progress receives a report after each step, and must return quickly
      * @return a future that completes with the final report, which tells whether the schema changes declared in the
-     *     {@code EntityType} can be deleted. The future fails if the cluster does not yet require version 9 of
-     *     Coracle's data format (format level 9)
+     *     {@code EntityType} can be deleted
      */
     default CompletableFuture<MigrationReport> migrate(Consumer<MigrationReport> progress) {
         throw new UnsupportedOperationException("migrate");

@@ -56,7 +56,7 @@ public final class EntityTransfer {
 
     /**
      * Freezes all entity types of the cluster, so that they run no commands, timers, messages or tasks. Queries keep
-     * working. The cluster must require version 9 of Coracle's data format (format level 9).
+     * working.
      *
      * @return descriptions of the events and messages that are still in transit. Call this method again until the list
      *     is empty
@@ -89,7 +89,7 @@ public final class EntityTransfer {
     /**
      * Loads an export, or a file of keys and states, into an empty entity type. The type serves no requests until an
      * import has succeeded. If the file was exported while writes were paused (frozen), the type is frozen after the
-     * import too. The cluster must require version 9 of Coracle's data format (format level 9).
+     * import too.
      *
      * @param allowUnfrozen whether to accept a file that was exported without a freeze
      * @param progress receives the number of items read so far, and must return quickly

@@ -101,15 +101,12 @@ record UnusedPropertyDetector(
     }
 
     private String ofTypes(String setting) {
-        boolean isRefusedTime = setting.equals("keepKeys")
-                && HostPropertiesMapper.keepKeysOfTypes(beans.getBean(RaftProperties.class)) == null;
         List<String> entities = EntityGroupTypes.of(beans.getBeanProvider(EntityGroupTypes.class))
                 .names();
         if (setting.equals("keepKeys") && !entities.isEmpty()) {
-            return " on the entities " + entities + "; use EntityType.keepKeys"
-                    + (isRefusedTime ? ". Other types use it only if it is from 10m to 365d" : "");
+            return " on the entities " + entities + "; use EntityType.keepKeys";
         }
-        if (!OF_MACHINE.contains(setting) && !isRefusedTime) {
+        if (!OF_MACHINE.contains(setting)) {
             return "";
         }
         Set<String> types = new TreeSet<>(beans.getBean(RaftHost.class).types());
@@ -120,10 +117,7 @@ record UnusedPropertyDetector(
         if (types.isEmpty()) {
             return parts.machine() ? "" : ": the host runs no state machine bean";
         }
-        return " on the types " + types
-                + (isRefusedTime
-                        ? ": they use it only if it is from 10m to 365d; use GroupType.keepKeys"
-                        : ", only on a state machine bean; use the methods of GroupType");
+        return " on the types " + types + ", only on a state machine bean; use the methods of GroupType";
     }
 
     private String ofHost(String setting) {

@@ -301,8 +301,8 @@ class UnusedSettingsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"24h, PT24H, false", "1s, PT10M, true", "400d, PT10M, true"})
-    void typesKeepTheirKeysLongerButNeverShorter(String property, Duration kept, boolean warns) {
+    @CsvSource({"24h, PT24H", "1m, PT1M"})
+    void typesWithoutARetentionTimeUseTheProperty(String property, Duration kept) {
         Shape.TYPES_ON_HOST
                 .application()
                 .withPropertyValues(
@@ -318,8 +318,7 @@ class UnusedSettingsTest {
                             .map(group -> field(
                                     field(field(host.replica(group).orElseThrow(), "own"), "settings"), "keepKeys"))
                             .containsExactly(kept, kept, Duration.ofMinutes(10));
-                    assertThat(warnings.lines.toString().contains("coracle.keep-keys has no effect"))
-                            .isEqualTo(warns);
+                    assertThat(warnings.lines).noneMatch(line -> line.contains("coracle.keep-keys has no effect"));
                     assertThat(warnings.lines)
                             .anyMatch(line -> line.startsWith("coracle.host.leader-zone has no effect"));
                 });

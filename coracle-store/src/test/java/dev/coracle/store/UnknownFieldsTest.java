@@ -5,11 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.ClusterKind;
 import dev.coracle.Codec;
+import dev.coracle.EntryInfo;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.RaftClient;
 import dev.coracle.RaftException;
 import dev.coracle.StateMachine;
+import dev.coracle.store.internal.member.StoreStateMachine;
+import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.wire.Wire;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,8 +24,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a member does with a field of a later version, from a client and in its log. */
 @Tag("slow")
@@ -79,7 +81,7 @@ class UnknownFieldsTest {
 
     @Test
     void theLeaderRefusesThemForGoodBeforeTheLog() throws Exception {
-        try (Store store = start(0);
+        try (Store store = start(Wire.STRICT_LEVEL);
                 var client = RaftClient.builder(Codec.bytes(), Codec.bytes())
                         .kind(ClusterKind.STORE)
                         .requestTimeout(PATIENT)
@@ -107,25 +109,24 @@ class UnknownFieldsTest {
                 });
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void inTheLogTheyAreSkippedBeforeTheEntryThatRequiresLevel5AndStopAMemberBehindIt(boolean snapshot)
-            throws Exception {
-        try (Store store = start(0)) {
+    @Test
+    void inALogBelowLevel5TheyAreSkipped() {
+        StoreStateMachine machine = new StoreStateMachine(() -> 0);
+        machine.apply(new Request.Begin(1), EntryInfo.of(1, null));
+        StoreStateMachine plain = new StoreStateMachine(() -> 0);
+        plain.apply(new Request.Begin(1), EntryInfo.of(1, null));
+        Request.Partial add = (Request.Partial) Wire.REQUESTS.decode(NEWER_ADD);
+        assertThat(machine.apply(add, EntryInfo.of(2, null)))
+                .usingRecursiveComparison()
+                .isEqualTo(plain.apply(add.known(), EntryInfo.of(2, null)));
+    }
+
+    @Test
+    void inTheLogTheyStopAMember() throws Exception {
+        try (Store store = start(Wire.STRICT_LEVEL)) {
             assertThat(store.counter("n").add(1)).isEqualTo(1);
         }
         logNewerAdd();
-        // The second start replays the command with the level in its directory already.
-        for (int sum = 3; sum <= 4; sum++) {
-            try (Store store = start(5)) {
-                assertThat(store.counter("n").add(1)).isEqualTo(sum);
-                if (snapshot && sum == 4) {
-                    store.member().orElseThrow().snapshot().join();
-                }
-            }
-        }
-        logNewerAdd();
-
         assertThatThrownBy(() -> {
                     try (Store store = start(0)) {
                         store.counter("n").get();

@@ -33,6 +33,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -210,6 +211,27 @@ class EventConversionTest {
         deploy(Held.BARE);
         deploy(Reordered.BARE);
         assertThat(published(topic(Reordered.Account.class))).containsExactly(new Reordered.Account(5, "Ann"));
+    }
+
+    @Test
+    void anEventWaitsIfItsRecordHasChangedBeforeItsShardHadALeader() {
+        Topic<Held.Account> before = topic(Held.Account.class);
+        Topic<Reordered.Account> after = topic(Reordered.Account.class);
+        byte[] event = before.codec().encode(new Held.Account("Ann", 5));
+        shard.deploy(Wide.BARE);
+        shard.directory.topics = List.of(after);
+        shard.directory.changedTopics = Set.of(after.name());
+        shard.deploy(Wide.BARE);
+        assertThatThrownBy(() -> shard.machine.convertEvent(after, event)).hasMessageContaining("without a schema");
+
+        shard.directory.topics = List.of(before);
+        shard.directory.changedTopics = Set.of();
+        shard.deploy(Wide.BARE);
+        shard.directory.topics = List.of(after);
+        shard.directory.changedTopics = Set.of(after.name());
+        shard.deploy(Wide.BARE);
+        assertThat(after.codec().decode(shard.machine.convertEvent(after, event)))
+                .isEqualTo(new Reordered.Account(5, "Ann"));
     }
 
     @Test

@@ -43,6 +43,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -60,6 +61,13 @@ final class RedeployableShard implements EntityShardRouter.Shard {
         @Override
         public List<Topic<?>> topics() {
             return topics;
+        }
+
+        Set<String> changedTopics = Set.of();
+
+        @Override
+        public Set<String> topicsChangedSinceUpgrade() {
+            return changedTopics;
         }
 
         @Override

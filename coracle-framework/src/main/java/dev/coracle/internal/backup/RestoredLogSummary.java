@@ -135,8 +135,7 @@ public record RestoredLogSummary(
                         MemberIds.byId(),
                         ClusterIdentityFile.Past.NONE,
                         CompatibilityVersion.NONE,
-                        runs,
-                        ClusterIdentityFile.Founding.NONE)
+                        runs)
                 .inNewCluster(clusterId);
     }
 }

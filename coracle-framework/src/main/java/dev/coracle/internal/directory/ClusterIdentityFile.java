@@ -47,7 +47,6 @@ import org.jspecify.annotations.Nullable;
  * @param floor the lowest version that may run in this directory
  * @param kind the kind of application that the cluster runs, or {@link ApplicationKindCompatibility#NONE} if an older version wrote the
  *     file last
- * @param founding how this node bootstrapped the cluster
  */
 public record ClusterIdentityFile(
         Dialect dialect,
@@ -62,29 +61,7 @@ public record ClusterIdentityFile(
         SortedMap<Long, Long> confirmed,
         Past past,
         CompatibilityVersion floor,
-        String kind,
-        Founding founding) {
-    /**
-     * Records how the cluster was bootstrapped. A cluster may raise its required format level automatically only if no
-     * older release has ever run in it, and this record is the proof. An older release would erase the record, because
-     * it drops unknown keys when it rewrites the cluster file.
-     *
-     * @param founders the number of initial members. It is 0 if this node was not one of them, or if a release below
-     *     format level 8 has written the file
-     * @param level the lowest format level of any release that has written the file
-     */
-    public record Founding(int founders, int level) {
-        public static final Founding NONE = of(0);
-
-        /**
-         * Returns the bootstrap record for a cluster file that stores the number of initial members, but not the format
-         * level. Only releases with format version 8 wrote such files, so that version is assumed.
-         */
-        public static Founding of(int founders) {
-            return new Founding(founders, CompatibilityVersion.RECORDED_EFFECTS.level());
-        }
-    }
-
+        String kind) {
     /**
      * The history of member IDs, as far as this node knows it.
      *
@@ -175,8 +152,7 @@ public record ClusterIdentityFile(
                 confirmed,
                 past,
                 floor.max(version),
-                kind,
-                founding);
+                kind);
     }
 
     public ClusterIdentityFile withKind(String newKind) {
@@ -193,8 +169,7 @@ public record ClusterIdentityFile(
                 confirmed,
                 past,
                 floor,
-                newKind,
-                founding);
+                newKind);
     }
 
     /** Returns a copy in which this node is the only member of a new cluster. */
@@ -214,8 +189,7 @@ public record ClusterIdentityFile(
                 MemberIds.byId(),
                 past,
                 floor,
-                kind,
-                Founding.NONE);
+                kind);
     }
 
     /** Returns a copy with new values for the fields that can change within one cluster. */
@@ -238,8 +212,7 @@ public record ClusterIdentityFile(
                 newConfirmed,
                 newPast,
                 floor,
-                kind,
-                founding);
+                kind);
     }
 
     /** Returns the last known addresses of the other members. */
@@ -341,12 +314,6 @@ public record ClusterIdentityFile(
         if (!kind.isEmpty()) {
             line(text, "kind", kind);
         }
-        if (founding.founders() > 0) {
-            line(text, "new-founders", Integer.toString(founding.founders()));
-            if (founding.level() > Founding.NONE.level()) {
-                line(text, "founder-level", Integer.toString(founding.level()));
-            }
-        }
         if (!past.removed().isEmpty()) {
             line(
                     text,
@@ -421,19 +388,10 @@ public record ClusterIdentityFile(
                     confirmed,
                     new Past(removed, Long.parseUnsignedLong(values.getOrDefault("next-id", "1"))),
                     format.equals("1") ? CompatibilityVersion.NONE : floor(path, values),
-                    values.getOrDefault("kind", ApplicationKindCompatibility.NONE),
-                    founding(values));
+                    values.getOrDefault("kind", ApplicationKindCompatibility.NONE));
         } catch (IllegalArgumentException e) {
             throw damaged(path, e.getMessage());
         }
-    }
-
-    private static Founding founding(Map<String, String> values) {
-        int founders = Integer.parseInt(values.getOrDefault("new-founders", "0"));
-        String level = values.get("founder-level");
-        return level == null
-                ? Founding.of(founders)
-                : new Founding(founders, Math.min(Integer.parseInt(level), CompatibilityVersion.LEVEL));
     }
 
     private static CompatibilityVersion floor(Path path, Map<String, String> values) throws StorageException {

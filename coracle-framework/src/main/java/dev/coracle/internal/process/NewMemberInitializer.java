@@ -214,10 +214,7 @@ final class NewMemberInitializer {
                 MemberIds.byId(),
                 ClusterIdentityFile.Past.NONE,
                 settings.isHost() ? CompatibilityVersion.ofHosts(false) : CompatibilityVersion.NONE,
-                settings.kind,
-                dialect == Dialect.NATIVE && !first.isEmpty()
-                        ? new ClusterIdentityFile.Founding(first.size(), CompatibilityVersion.LEVEL)
-                        : ClusterIdentityFile.Founding.NONE);
+                settings.kind);
     }
 
     private static SortedMap<Long, String> addresses(List<Member> members) {

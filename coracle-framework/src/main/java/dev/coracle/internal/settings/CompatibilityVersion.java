@@ -4,6 +4,7 @@ import dev.coracle.Codec;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.transport.grpc.Handshake;
 
 /**
  * A version, which describes either the formats that a member can read, or the formats that a command requires every
@@ -35,7 +36,7 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     public static final int FLAGGED_LEVEL = 5;
 
     /** The newest version of the data and wire formats (the format level) that this release supports. */
-    public static final int LEVEL = 10;
+    public static final int LEVEL = Handshake.LEVEL;
 
     /**
      * The special version number with which older encodings express "format version 3, with a disk-based state

@@ -92,9 +92,8 @@ class RequiredVersionFormatTest {
         Path path = Files.writeString(directory.resolve(ClusterIdentityFile.NAME), text);
         ClusterIdentityFile file = ClusterIdentityFile.read(new FileDisk(), directory);
         assertThat(file.floor()).isEqualTo(CompatibilityVersion.NORMALIZED_EFFECTS);
-        assertThat(file.founding()).isEqualTo(new ClusterIdentityFile.Founding(3, 9));
         file.write(new FileDisk(), directory);
-        assertThat(path).hasContent(text);
+        assertThat(path).content().startsWith(text.substring(0, text.indexOf("new-founders")) + "crc32c=");
     }
 
     @Test
@@ -119,9 +118,8 @@ class RequiredVersionFormatTest {
         Path path = Files.writeString(directory.resolve(ClusterIdentityFile.NAME), text);
         ClusterIdentityFile file = ClusterIdentityFile.read(new FileDisk(), directory);
         assertThat(file.floor()).isEqualTo(CompatibilityVersion.LEVEL_10);
-        assertThat(file.founding()).isEqualTo(new ClusterIdentityFile.Founding(3, 10));
         file.write(new FileDisk(), directory);
-        assertThat(path).hasContent(text);
+        assertThat(path).content().startsWith(text.substring(0, text.indexOf("new-founders")) + "crc32c=");
     }
 
     @Test
@@ -154,9 +152,8 @@ class RequiredVersionFormatTest {
         Path path = Files.writeString(directory.resolve(ClusterIdentityFile.NAME), text);
         ClusterIdentityFile file = ClusterIdentityFile.read(new FileDisk(), directory);
         assertThat(file.floor()).isEqualTo(CompatibilityVersion.RECORDED_EFFECTS);
-        assertThat(file.founding()).isEqualTo(new ClusterIdentityFile.Founding(1, 8));
         file.write(new FileDisk(), directory);
-        assertThat(path).hasContent(text);
+        assertThat(path).content().startsWith(text.substring(0, text.indexOf("new-founders")) + "crc32c=");
 
         Files.write(
                 directory.resolve("effects-agreed"),

@@ -31,4 +31,10 @@ public record Handshake(
         String clusterKind) {
     /** The version of the native transport protocol that this release uses. */
     public static final int VERSION = 1;
+
+    /**
+     * The level of this release, which is the version of Coracle's formats. Handshakes and requests state it, so that a
+     * later release can recognize the senders that it no longer serves.
+     */
+    public static final int LEVEL = 10;
 }

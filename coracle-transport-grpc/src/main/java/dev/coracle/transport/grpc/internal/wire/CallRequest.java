@@ -6,6 +6,7 @@ import dev.coracle.codec.Presence;
 import dev.coracle.codec.ProtobufReader;
 import dev.coracle.codec.ProtobufWriter;
 import dev.coracle.raft.Bytes;
+import dev.coracle.transport.grpc.Handshake;
 import java.io.IOException;
 
 /**
@@ -35,6 +36,7 @@ public record CallRequest(long clusterId, long from, int kind, Bytes payload, St
             out.uint64(3, request.kind);
             out.bytes(4, request.payload);
             out.string(5, request.clusterKind);
+            out.uint64(6, Handshake.LEVEL);
         }
 
         @Override

@@ -37,6 +37,7 @@ public final class HandshakeCodec extends Codec<Handshake> {
         out.uint64s(9, handshake.starts());
         out.string(11, handshake.clusterName());
         out.string(12, handshake.clusterKind());
+        out.uint64(13, Handshake.LEVEL);
     }
 
     @Override

@@ -6,6 +6,7 @@ import dev.coracle.codec.Presence;
 import dev.coracle.codec.ProtobufReader;
 import dev.coracle.codec.ProtobufWriter;
 import dev.coracle.raft.Bytes;
+import dev.coracle.transport.grpc.Handshake;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,6 +57,7 @@ public final class RequestBatchCodec {
             for (CallRequest request : section) {
                 out.message(4, REQUEST, new Request(request.kind(), request.payload()));
             }
+            out.uint64(5, Handshake.LEVEL);
         }
 
         @Override
