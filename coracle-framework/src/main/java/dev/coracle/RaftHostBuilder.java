@@ -145,11 +145,22 @@ public final class RaftHostBuilder {
     }
 
     /**
-     * Bootstraps a new cluster if the data directory is empty, unless a host at one of the given addresses already
-     * belongs to a cluster. This is the default start mode. See {@link RaftBuilder#bootstrap(String...)}.
+     * Sets a data directory that the caller deletes when the host stops. For Coracle's own modules; applications do not
+     * need this method.
+     *
+     * @hidden
      */
-    public RaftHostBuilder bootstrap(String... companionAddresses) {
-        root.bootstrap(companionAddresses);
+    public RaftHostBuilder temporaryDirectory(Path value) {
+        settings.hasTemporaryDirectory = true;
+        return dataDirectory(value);
+    }
+
+    /**
+     * Bootstraps a new cluster if the data directory is empty and the advertised address is on loopback. This is the
+     * default start mode. See {@link RaftBuilder#bootstrap}.
+     */
+    public RaftHostBuilder bootstrap() {
+        root.bootstrap();
         return this;
     }
 

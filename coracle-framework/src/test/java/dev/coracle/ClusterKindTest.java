@@ -73,8 +73,8 @@ class ClusterKindTest {
                 .isInstanceOf(StartException.class)
                 .hasMessageContainingAll("join", "the application \"shop\"", "a store");
         assertThatThrownBy(() ->
-                        cluster.start("b", builder -> builder.kind(BILLING).bootstrap(shop.raftAddress())))
-                .hasMessageContainingAll("bootstrap", "shop", "billing");
+                        cluster.start("b", builder -> builder.kind(BILLING).join(shop.raftAddress())))
+                .hasMessageContainingAll("join", "shop", "billing");
 
         assertThat(cluster.directory("b").resolve("cluster")).doesNotExist();
         assertThat(shop.status().lastIndex()).isEqualTo(last);

@@ -79,6 +79,14 @@ class MemstoreCommandTest {
     }
 
     @Test
+    void aRemovedOptionIsRefusedWithItsReplacement() throws Exception {
+        for (String option : List.of("--companions", "--bootstrap")) {
+            assertThat(run("--raft-addr", "127.0.0.1:8", option, "a:1,b:1")).isEqualTo(2);
+            assertThat(err.toString()).startsWith(option + ": was removed; set founders");
+        }
+    }
+
+    @Test
     void automaticRemovalNeedsADurationAndAtLeastThreeMembers() {
         assertThat(run("--raft-addr", "127.0.0.1:8", "--minimum-members", "3")).isEqualTo(2);
         assertThat(err.toString()).contains("--minimum-members: 3 must be given with --remove-lost-after");
@@ -137,7 +145,6 @@ class MemstoreCommandTest {
                 [memstore]
                 raft_addr = "127.0.0.1:0"
                 web_server = "nowhere"
-                companions = ["127.0.0.1:1", "127.0.0.1:2"]
                 learner = false
                 data_dir = '%s'
                 """.formatted(data));

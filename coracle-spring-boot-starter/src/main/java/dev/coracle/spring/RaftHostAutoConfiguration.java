@@ -122,7 +122,7 @@ public class RaftHostAutoConfiguration {
         Path directory = Files.createTempDirectory("coracle-host-");
         Runnable delete = () -> FileSystemUtils.deleteRecursively(directory.toFile());
         try {
-            RaftHost host = builder.dataDirectory(directory).start();
+            RaftHost host = builder.temporaryDirectory(directory).start();
             var unused = host.stopped().thenRun(delete);
             return host;
         } catch (StartException | StorageException | RuntimeException e) {

@@ -139,13 +139,11 @@ final class RaftPropertyValidator {
     private static List<Critical> critical(RaftProperties given) {
         boolean hasPeers = given.founders() != null
                 || given.members() != null
-                || given.join() != null
-                || given.bootstrap() != null;
+                || given.join() != null;
         return List.of(
                 new Critical("join", hasPeers, "join.*|peeraddr"),
-                new Critical("members", hasPeers, "companions"),
-                new Critical("bootstrap", hasPeers, ""),
-                new Critical("founders", hasPeers, "founder.*"),
+                new Critical("members", hasPeers, ""),
+                new Critical("founders", hasPeers, "founder.*|companions"),
                 new Critical("replaces", given.replaces() != null, ""),
                 new Critical("learner", given.learner(), ""),
                 new Critical("clusterName", given.clusterName() != null, ""),

@@ -172,8 +172,10 @@ class RaftAutoConfigurationTest {
         assertThat(failure("coracle.skip-entry=7")).contains("coracle.skip-entry: ");
         assertThat(failure("coracle.segment-bytes=3GB"))
                 .endsWith(": coracle.segment-bytes: 3221225472B must be less than 2GB");
-        assertThat(failure("coracle.bootstrap=127.0.0.1:1", "coracle.members.1=127.0.0.1:2"))
-                .contains("coracle.bootstrap: [127.0.0.1:1] must not be given with coracle.members or coracle.join");
+        for (String removed : List.of("coracle.bootstrap=127.0.0.1:1", "coracle.bootstrap[0]=127.0.0.1:1")) {
+            assertThat(failure(removed, "coracle.join=127.0.0.1:2"))
+                    .contains("coracle.bootstrap: is no longer a setting of Coracle. Set coracle.founders");
+        }
         assertThat(failure("coracle.founders=127.0.0.1:1", "coracle.members.1=127.0.0.1:2"))
                 .contains("coracle.founders: [127.0.0.1:1] must not be given with coracle.members");
         assertThat(failure("coracle.founders=127.0.0.1:1,127.0.0.1:1"))

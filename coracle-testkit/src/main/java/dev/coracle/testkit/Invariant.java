@@ -85,9 +85,9 @@ public enum Invariant {
      */
     NEW_VOTERS_STORE,
     /**
-     * A request that is meant for one cluster is never served by another cluster. In addition, if a member that has
-     * lost its disk bootstraps a new cluster by mistake, it stops permanently as soon as a member of the original
-     * cluster contacts it.
+     * A request that is meant for one cluster is never served by another cluster. In addition, if members that have
+     * lost their disks bootstrap a new cluster by mistake, they stop permanently as soon as a member of the original
+     * cluster contacts them.
      */
     CLUSTERS_APART,
     /**

@@ -147,11 +147,11 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
 
     /**
      * Starts a member on {@code host} in bootstrap mode. If the host's disk has data, the member resumes from that
-     * data. Otherwise, the member joins an existing cluster if one of the hosts in {@code companions} belongs to one,
+     * data. Otherwise, the member joins an existing cluster if one of the hosts in {@code others} runs a member,
      * and creates a new cluster if none does.
      */
-    public void startFounder(int host, List<Integer> companions) {
-        cluster.startFounder(host, companions);
+    public void startFounder(int host, List<Integer> others) {
+        cluster.startFounder(host, others);
     }
 
     /**

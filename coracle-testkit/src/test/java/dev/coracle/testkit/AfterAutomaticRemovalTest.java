@@ -1,5 +1,6 @@
 package dev.coracle.testkit;
 
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -59,6 +60,7 @@ class AfterAutomaticRemovalTest {
         String clusterName = "default";
         String ignoreCluster = "1";
         boolean requireData;
+        boolean removesLost = true;
     }
 
     /** A running member or host. */
@@ -82,8 +84,10 @@ class AfterAutomaticRemovalTest {
                     .segmentBytes(1 << 16)
                     .clusterName(settings.clusterName)
                     .ignoreCluster(settings.ignoreCluster)
-                    .requireData(settings.requireData)
-                    .removeLostAfter(WAIT, 3);
+                    .requireData(settings.requireData);
+            if (settings.removesLost) {
+                builder.removeLostAfter(WAIT, 3);
+            }
             if (settings.join.length > 0) {
                 builder.join(settings.join);
             } else if (settings.founders.length > 0) {
@@ -125,8 +129,10 @@ class AfterAutomaticRemovalTest {
                     .group("counter", replicas == 0 ? TYPE : TYPE.replicas(replicas))
                     .clusterName(settings.clusterName)
                     .ignoreCluster(settings.ignoreCluster)
-                    .requireData(settings.requireData)
-                    .removeLostAfter(WAIT, 3);
+                    .requireData(settings.requireData);
+            if (settings.removesLost) {
+                builder.removeLostAfter(WAIT, 3);
+            }
             if (settings.join.length > 0) {
                 builder.join(settings.join);
             } else if (settings.founders.length > 0) {
@@ -222,14 +228,101 @@ class AfterAutomaticRemovalTest {
             assertThat(problems(6)).isEmpty();
         }
 
-        @Test
-        void foundersThatBootstrappedDuringAPartitionReportTheSecondCluster() {
-            removeFounders();
-            IntStream.range(0, 3).forEach(host -> IntStream.range(3, 7).forEach(other -> world.cut(other, host)));
+        @ParameterizedTest
+        @ValueSource(strings = {"removed", "not removed", "one address known", "no majority"})
+        void foundersThatBootstrappedDuringAPartitionStopAtALateCall(String situation) {
+            int size = situation.equals("no majority") ? 4 : 7;
+            if (situation.equals("one address known")) {
+                IntStream.range(3, size).forEach(host -> settings.get(host).join = addresses(1));
+            }
+            settings.values().forEach(each -> each.removesLost = !situation.equals("not removed"));
+            if (situation.equals("not removed") || situation.equals("no majority")) {
+                form(size);
+                IntStream.range(0, 3).forEach(world::crash);
+            } else {
+                removeFounders();
+            }
+            IntStream.range(0, 3).forEach(host -> IntStream.range(3, size).forEach(other -> world.cut(other, host)));
             restartEmpty(0, 1, 2);
             awaitVoters(0, 1, 2);
             world.mend();
-            await(() -> problems(0).toString().contains("it is a second cluster"));
+            for (int host = 0; host < 3; host++) {
+                assertThat(awaitStop(host).text()).contains("this is a second cluster");
+            }
+            if (size == 7) {
+                write(6);
+            }
+
+            IntStream.range(0, 3).forEach(world::kill);
+            start(0, 1, 2);
+            await(() -> failures.size() == 3);
+            assertThat(failures.values()).allMatch(failure -> failure.getMessage().contains("ignoreCluster"));
+        }
+
+        @Test
+        void ignoringTheFirstClusterOnceKeepsTheSecond() {
+            removeFounders();
+            IntStream.range(3, 7).forEach(world::kill);
+            restartEmpty(0, 1, 2);
+            awaitVoters(0, 1, 2);
+            start(3, 4, 5, 6);
+            IntStream.range(0, 3).forEach(this::awaitStop);
+            write(6);
+
+            for (String ignored : List.of(Long.toHexString(machines.get(6).clusterId()), "1")) {
+                IntStream.range(0, 3).forEach(host -> settings.get(host).ignoreCluster = ignored);
+                IntStream.range(0, 3).forEach(world::kill);
+                start(0, 1, 2);
+                world.run(WAIT);
+                awaitVoters(0, 1, 2);
+            }
+        }
+
+        @Test
+        void aForgottenMemberOfAnEarlierClusterStopsNothing() {
+            form(4);
+            IntStream.range(0, 4).forEach(world::crash);
+            world.run(STEP);
+            restartEmpty(0, 1, 2);
+            awaitVoters(0, 1, 2);
+            start(3);
+            world.run(WAIT.multipliedBy(2));
+            awaitVoters(0, 1, 2);
+            assertThat(problems(0).toString()).contains("of another cluster");
+        }
+
+        @Test
+        void aRestoredCopyWithTheSameSettingsStopsNothing() throws Exception {
+            form(4);
+            world.kill(3);
+            awaitVoters(0, 1, 2);
+            ByteArrayOutputStream backup = new ByteArrayOutputStream();
+            backUp(backup, world.boot(world.host(3)).world());
+            restore(new ByteArrayInputStream(backup.toByteArray()), world.boot(world.host(7)).world());
+            world.kill(7);
+            world.isolate(7);
+            start(7);
+            awaitVoters(7);
+            world.mend();
+            world.run(WAIT);
+            awaitVoters(0, 1, 2);
+            write(0);
+        }
+
+        @Test
+        void foundersWithHostNamesOutwaitACachedLookupFailureOnlyWithAutomaticRemoval() {
+            for (boolean removesLost : List.of(false, true)) {
+                Settings named = new Settings();
+                named.removesLost = removesLost;
+                named.founders = new String[] {"founder-" + removesLost + ":7000"};
+                SimProcess process = world.boot(world.addOutsider(named.founders[0]));
+                Duration begin = world.time();
+                machines.clear();
+                process.start(() -> assertThatCode(() -> machines.put(0, launch(named.founders[0], named, process.world())))
+                        .doesNotThrowAnyException());
+                await(() -> machines.containsKey(0));
+                assertThat(world.time().minus(begin).toSeconds()).isEqualTo(removesLost ? 15 : 5);
+            }
         }
 
         @ParameterizedTest

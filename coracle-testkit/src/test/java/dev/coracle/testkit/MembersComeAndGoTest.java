@@ -620,7 +620,7 @@ class MembersComeAndGoTest {
     }
 
     @Test
-    void aFounderWhoseDiskWasLostJoinsItsCompanions() {
+    void aFounderWhoseDiskWasLostJoinsTheOthers() {
         cluster = new SimulatedCluster<>(1, Sum::new, Codec.int64(), Codec.int64(), builder -> builder);
         List<Integer> all = List.of(cluster.addHost(), cluster.addHost(), cluster.addHost());
         cluster.startFounder(0, all);

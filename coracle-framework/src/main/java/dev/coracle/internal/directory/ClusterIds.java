@@ -48,6 +48,11 @@ public final class ClusterIds {
         return founded > older && founded <= time(nowMillis);
     }
 
+    /** Returns the time at which {@link #founded} generated this ID, rounded down to 16 ms. */
+    public static long foundedMillis(long clusterId) {
+        return (clusterId & TIME_MASK) >>> 20;
+    }
+
     /** Returns the ID for a cluster that is restored or recovered from another cluster's data. */
     public static long restored(long random) {
         return RESTORED_MARK | (random & ~MARK_MASK);

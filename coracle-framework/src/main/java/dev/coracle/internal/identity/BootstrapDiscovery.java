@@ -1,5 +1,7 @@
 package dev.coracle.internal.identity;
 
+import dev.coracle.node.transport.HostPort;
+import java.time.Duration;
 import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.Network;
@@ -56,8 +58,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>If all founders lose their directories, only members that joined later still know of the cluster. Such a member
  * prevents a second cluster in two cases. One is that a founder finds it while polling the next pods of its Kubernetes
- * StatefulSet. The other is that it contacts a founder between the two rounds, which are one request timeout apart.
- * {@link VacantAddressCaller} keeps up this contact after the founders have been removed.
+ * StatefulSet. The other is that it contacts a founder between the two rounds, which are at least one request timeout apart.
+ * {@link VacantAddressCaller} keeps up this contact after the founders have been removed. If the contact comes too
+ * late, {@link DuplicateClusterDetector} stops the second cluster.
  */
 public final class BootstrapDiscovery implements AutoCloseable {
     /**
@@ -82,6 +85,9 @@ public final class BootstrapDiscovery implements AutoCloseable {
     private static final long MAX_LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
+    /** How long the JDK caches a failed lookup of a host name by default. */
+    private static final Duration NEGATIVE_DNS_CACHE = Duration.ofSeconds(10);
+
     /**
      * Matches the address of a StatefulSet's first pod. The two capturing groups are the text before and after the
      * ordinal.
@@ -99,6 +105,9 @@ public final class BootstrapDiscovery implements AutoCloseable {
     private final World.Worker worker;
     private final CompletableFuture<StopReason> stopped;
     private final List<String> laterPods;
+
+    /** How long all founders must have been empty, without a call from an existing cluster. */
+    private final Duration quietPeriod;
 
     /** The identity of the removed member whose cluster this process rejoins, or null. */
     private final @Nullable ClusterIdentityFile former;
@@ -141,6 +150,10 @@ public final class BootstrapDiscovery implements AutoCloseable {
         this.worker = worker;
         this.stopped = stopped;
         laterPods = laterPods(settings.seedAddresses());
+        // The names of removed machines may have stopped resolving, so the remaining members call them late.
+        boolean mayResolveLate = settings.removeLostAfter != null
+                && settings.seedAddresses().stream().anyMatch(address -> HostPort.parse(address, "address").isDnsName());
+        quietPeriod = settings.requestTimeout.plus(mayResolveLate ? NEGATIVE_DNS_CACHE : Duration.ZERO);
         former = settings.removeLostAfter == null ? null : directory.formerMember();
         loggedNanos = world.clock().nanoTime() - MAX_LOG_INTERVAL_NANOS;
         while (directory.promisedIncarnation() == 0) {
@@ -220,7 +233,7 @@ public final class BootstrapDiscovery implements AutoCloseable {
             }
             promises = port.promises();
             boolean decisive = !emptyFounders.isEmpty()
-                    && world.clock().nanoTime() - emptySinceNanos >= settings.requestTimeout.toNanos();
+                    && world.clock().nanoTime() - emptySinceNanos >= quietPeriod.toNanos();
             Outcome outcome = judge(ask(decisive), decisive);
             if (outcome != null) {
                 return outcome;
@@ -326,7 +339,7 @@ public final class BootstrapDiscovery implements AutoCloseable {
         } else if (decisive) {
             return found(ClusterIds.founded(world.timeMillis(), world.random().nextLong()), emptyFounders);
         }
-        waitFor("an existing cluster to contact it for " + settings.requestTimeout.toMillis()
+        waitFor("an existing cluster to contact it for " + quietPeriod.toMillis()
                 + " ms before it bootstraps a new one");
         return null;
     }

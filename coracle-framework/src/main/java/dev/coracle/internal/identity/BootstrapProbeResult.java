@@ -62,13 +62,15 @@ sealed interface BootstrapProbeResult {
      * @param peers the last known addresses of the members
      * @param founders the cluster's initial members; empty unless the responding member is one of them
      * @param removed the IDs of the most recently removed members; empty if the responder's version does not send them
+     * @param uptimeMillis how long the member has been running; 0 if its version does not send it
+     * @param hasLeader whether the member knows a leader; false if its version does not send it
      */
     record InCluster(
-            Configuration configuration, long clusterId, List<String> peers, List<Founder> founders, List<Long> removed)
+            Configuration configuration, long clusterId, List<String> peers, List<Founder> founders, List<Long> removed, long uptimeMillis, boolean hasLeader)
             implements BootstrapProbeResult {
         private static final int MAX_REMOVED = 1024;
 
-        static InCluster of(ClusterIdentityFile file, List<String> configuredAddresses, Collection<Long> removed) {
+        static InCluster of(ClusterIdentityFile file, List<String> configuredAddresses, Collection<Long> removed, long uptimeMillis, boolean hasLeader) {
             List<Founder> founders = new ArrayList<>();
             if (file.knowsAllFounders()) {
                 for (Member first : file.firstMembers()) {
@@ -84,7 +86,7 @@ sealed interface BootstrapProbeResult {
                     founders,
                     removed.stream()
                             .skip(Math.max(0, removed.size() - MAX_REMOVED))
-                            .toList());
+                            .toList(), uptimeMillis, hasLeader);
         }
 
         byte[] encode() {
@@ -93,7 +95,7 @@ sealed interface BootstrapProbeResult {
             writeTexts(out.int64(clusterId), peers);
             out.int32(founders.size());
             founders.forEach(founder -> out.text(founder.address()).int64(founder.incarnation()));
-            return out.ids(removed).toByteArray();
+            return out.ids(removed).int64(uptimeMillis).bool(hasLeader).toByteArray();
         }
     }
 
@@ -135,7 +137,10 @@ sealed interface BootstrapProbeResult {
         for (int i = in.count("founders", Integer.BYTES + Long.BYTES); i > 0; i--) {
             founders.add(new Founder(in.text("address"), in.int64("incarnation")));
         }
-        return new InCluster(configuration, clusterId, peers, founders, in.hasMore() ? in.ids("removed") : List.of());
+        List<Long> removed = in.hasMore() ? in.ids("removed") : List.of();
+        return in.hasMore()
+                ? new InCluster(configuration, clusterId, peers, founders, removed, in.int64("uptime"), in.bool("hasLeader"))
+                : new InCluster(configuration, clusterId, peers, founders, removed, 0, false);
     }
 
     private static void writeTexts(ByteWriter out, List<String> texts) {

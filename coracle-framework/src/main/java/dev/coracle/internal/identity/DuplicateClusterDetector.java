@@ -1,5 +1,8 @@
 package dev.coracle.internal.identity;
 
+import dev.coracle.internal.identity.BootstrapProbeResult.InCluster;
+import java.util.HashSet;
+import java.util.Set;
 import dev.coracle.Member;
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
@@ -31,7 +34,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>An unrelated cluster may also contact this member, if an address has been reused. The member therefore stops only
  * if the caller's handshake suggests that the caller belongs to the original cluster. Otherwise the member only logs a
- * warning.
+ * warning. A member that has always been alone needs no further evidence. Any other founder first probes the caller;
+ * see {@link #isOriginalCluster}.
  *
  * <p>An operator may deliberately create a new cluster with the name and address of an older one. Its member is stopped
  * too, unless the operator sets {@code RaftBuilder.ignoreCluster}.
@@ -43,11 +47,14 @@ public final class DuplicateClusterDetector {
 
     private final MemberConfiguration<?, ?, ?> settings;
     private final DataDirectory directory;
+    private final PresenceProber prober;
     private final Clock clock;
     private final World.Worker worker;
     private final BooleanSupplier replayed;
     private final BooleanSupplier alwaysAlone;
     private final Consumer<StopReason> stop;
+    private final boolean isFirstStart;
+    private final long startNanos;
 
     /** A warning for each other cluster that has contacted this member, keyed by that cluster's ID. */
     private final Map<Long, String> warnings = Collections.synchronizedMap(new LinkedHashMap<>());
@@ -58,6 +65,9 @@ public final class DuplicateClusterDetector {
      */
     private boolean callDeferred;
 
+    /** The addresses of the callers that are being probed. Accessed only by the worker thread. */
+    private final Set<String> probing = new HashSet<>();
+
     /**
      * Creates the detector for one member.
      *
@@ -67,6 +77,7 @@ public final class DuplicateClusterDetector {
     public DuplicateClusterDetector(
             MemberConfiguration<?, ?, ?> settings,
             DataDirectory directory,
+            PresenceProber prober,
             Clock clock,
             World.Worker worker,
             BooleanSupplier replayed,
@@ -74,11 +85,14 @@ public final class DuplicateClusterDetector {
             Consumer<StopReason> stop) {
         this.settings = settings;
         this.directory = directory;
+        this.prober = prober;
         this.clock = clock;
         this.worker = worker;
         this.replayed = replayed;
         this.alwaysAlone = alwaysAlone;
         this.stop = stop;
+        isFirstStart = directory.member().state() == ClusterIdentityFile.State.NEW;
+        startNanos = clock.nanoTime();
     }
 
     /**
@@ -121,22 +135,24 @@ public final class DuplicateClusterDetector {
      */
     public void calledBy(Handshake caller) {
         ClusterIdentityFile file = directory.member();
+        if (settings.ignoreCluster != 0 && caller.clusterId() == settings.ignoreCluster) {
+            release();
+        } else if (isFounderHere(file) && file.knowsAllFounders() && mayBeFirstCluster(caller, file)) {
+            probe(caller);
+        }
         // A cluster that has removed this address keeps calling it, so the warning could not be resolved here.
         boolean ignored = settings.removeLostAfter != null && caller.clusterId() == settings.ignoreCluster;
         if (ignored || !mayMeanThisMember(caller, file)) {
             return;
         }
-        String text = MemberIds.nameOf(caller.node()) + " of another cluster, at " + caller.address()
-                + ", claims this member, " + MemberIds.nameOf(file.id()) + " at " + file.address()
-                + ", as one of its own. ";
         boolean suspected = isFounderHere(file) && mayBeFirstCluster(caller, file);
         if (suspected && !replayed.getAsBoolean()) {
             defer(caller);
-        } else if (suspected && alwaysAlone.getAsBoolean()) {
-            stop(text, Long.toHexString(caller.clusterId()));
+        } else if (suspected && file.firstMembers().size() == 1 && alwaysAlone.getAsBoolean()) {
+            stop(caller);
         } else if (!warnings.containsKey(caller.clusterId()) && warnings.size() < MAX_CLUSTERS) {
             String warning =
-                    text + "If this cluster began with an emptied data directory, it is a second cluster, whose writes"
+                    describe(caller) + "If this cluster began with an emptied data directory, it is a second cluster, whose writes"
                             + " the first one never sees: let its members join the first one with empty directories. If it"
                             + " replaces the other cluster, stop " + MemberIds.nameOf(caller.node())
                             + " there. If only the address was reused, remove " + MemberIds.nameOf(caller.receiver())
@@ -144,6 +160,58 @@ public final class DuplicateClusterDetector {
             warnings.put(caller.clusterId(), warning);
             LOG.error("{}", warning);
         }
+    }
+
+    private String describe(Handshake caller) {
+        ClusterIdentityFile file = directory.member();
+        return MemberIds.nameOf(caller.node()) + " of another cluster, at " + caller.address()
+                + ", claims this member, " + MemberIds.nameOf(file.id()) + " at " + file.address()
+                + ", as one of its own. ";
+    }
+
+    /** Records that the operator has chosen this member's cluster, so that the setting is needed only once. */
+    private void release() {
+        try {
+            if (directory.isFounder() && directory.stoppedBy() == null) {
+                directory.setFounder(false);
+            }
+        } catch (StorageException e) {
+            LOG.debug("the next call of the ignored cluster tries again to record {}", settings.name("ignoreCluster"), e);
+        }
+    }
+
+    private void probe(Handshake caller) {
+        if (probing.size() < MAX_CLUSTERS && probing.add(caller.address())) {
+            var unused = prober.ask(caller.address())
+                    .thenAccept(result -> worker.execute(() -> {
+                        probing.remove(caller.address());
+                        if (result instanceof InCluster other
+                                && other.clusterId() == caller.clusterId()
+                                && isOriginalCluster(other)) {
+                            stop(caller);
+                        }
+                    }));
+        }
+    }
+
+    /**
+     * Returns whether a member of another cluster shows that this cluster should not have been bootstrapped. That
+     * member must know a founder's address, which rules out a stale DNS entry. It must also have been running at the
+     * bootstrap, so that its call is merely late, or else its cluster must be serving. A forgotten directory that is
+     * started later thus stops nothing. Neither does a restored cluster that is started later, because it may be a copy
+     * of this one.
+     */
+    private boolean isOriginalCluster(InCluster other) {
+        ClusterIdentityFile file = directory.member();
+        boolean knowsFounder = file.firstMembers().stream()
+                .map(Member::address)
+                .anyMatch(address -> other.peers().contains(address) || other.configuration().addresses().contains(address));
+        // The cluster ID has the first founder's time, which may differ from this machine's.
+        long ageMillis = isFirstStart
+                ? TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - startNanos)
+                : clock.timeMillis() - ClusterIds.foundedMillis(file.clusterId());
+        boolean wasRunning = ageMillis >= 0 && other.uptimeMillis() > ageMillis;
+        return knowsFounder && (wasRunning || (other.hasLeader() && !ClusterIds.isRestored(other.clusterId())));
     }
 
     /**
@@ -168,12 +236,12 @@ public final class DuplicateClusterDetector {
      */
     private boolean mayMeanThisMember(Handshake caller, ClusterIdentityFile file) {
         return caller.receiver() == file.id()
-                || (directory.isFounder()
+                || (directory.isFounder() && file.firstMembers().size() == 1
                         && (ClusterIds.isRestored(caller.clusterId())
                                 || settings.seedAddresses().contains(caller.address())));
     }
 
-    /** Returns whether this member bootstrapped its cluster alone, and has not changed its address since. */
+    /** Returns whether this member bootstrapped its cluster, and has not changed its address since. */
     private boolean isFounderHere(ClusterIdentityFile file) {
         return directory.isFounder()
                 && file.firstMembers().stream()
@@ -192,8 +260,9 @@ public final class DuplicateClusterDetector {
                 && !ClusterIds.isFoundedAfter(caller.clusterId(), file.clusterId(), clock.timeMillis());
     }
 
-    private void stop(String text, String other) {
-        String reason = text + advice(settings, other);
+    private void stop(Handshake caller) {
+        String other = Long.toHexString(caller.clusterId());
+        String reason = describe(caller) + advice(settings, other);
         try {
             directory.setStoppedBy(other);
         } catch (StorageException e) {

@@ -1,5 +1,8 @@
 package dev.coracle.internal.identity;
 
+import java.util.concurrent.TimeUnit;
+import dev.coracle.node.Clock;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.MemberIds;
@@ -36,16 +39,23 @@ public final class MemberConnectionAdmission implements Admission {
     private final CopiedDirectoryDetector copies;
     private final MemberLifecycle lifecycle;
     private final Function<Connection, CertificateRoles> roles;
+    private final DeferredRaftNodeReference node;
+    private final Clock clock;
+    private final long startNanos;
 
     public MemberConnectionAdmission(
-            long id,
+            DeferredRaftNodeReference node,
             MemberConfiguration<?, ?, ?> settings,
             ReplicatedState<?, ?> replica,
             DataDirectory directory,
             MemberAddressTracker contacts,
             CopiedDirectoryDetector copies,
-            MemberLifecycle lifecycle) {
-        this.id = id;
+            MemberLifecycle lifecycle,
+            Clock clock) {
+        this.node = node;
+        this.clock = clock;
+        id = node.id();
+        startNanos = clock.nanoTime();
         this.settings = settings;
         this.replica = replica;
         this.directory = directory;
@@ -173,7 +183,9 @@ public final class MemberConnectionAdmission implements Admission {
             responder.answer(BootstrapProbeResult.InCluster.of(
                             file,
                             settings.seedAddresses(),
-                            replica.membership().table().removed())
+                            replica.membership().table().removed(),
+                            TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - startNanos),
+                            node.leader() != RawNode.NONE)
                     .encode());
         } else {
             responder.refuse("the cluster at this address speaks raft-rs's dialect");

@@ -1,6 +1,6 @@
 package dev.coracle.internal.identity;
 
-import dev.coracle.Caller;
+import java.util.concurrent.CopyOnWriteArrayList;
 import dev.coracle.World;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.ClusterIds;
@@ -25,20 +25,24 @@ import org.jspecify.annotations.Nullable;
  * Keeps removed machines from creating a second cluster. A process with an empty directory learns of an existing
  * cluster from the members' handshakes, which end when its member is removed. This class therefore probes the addresses
  * in {@code founders} or {@code join} that belong to no member, and opens a Raft connection to a process there that
- * needs to know. The connection is refused, but all releases take note of its handshake. Thread-safe.
+ * needs to know. The connection is refused, but all releases take note of its handshake. If a second cluster has been
+ * bootstrapped all the same, this class calls all its founders, so that {@link DuplicateClusterDetector} stops them.
+ * Thread-safe.
  */
 public final class VacantAddressCaller implements AutoCloseable {
     /** The ID of a member that has bootstrapped a cluster, which {@link DuplicateClusterDetector} expects. */
     private static final long FIRST_ID = 1;
 
-    /** A connection to a waiting process needs a peer ID that no member has. The IDs count down from this one. */
+    /** Any other connection needs a peer ID that no member has. The IDs count down from this one. */
     private static final long UNUSED_ID = 0xffff_ffffL;
 
     /** A process that cannot bootstrap is usually about to join, so it is called only after this many probes. */
     private static final int PROBES_PER_REMINDER = 10;
 
+    private static final int MAX_FOREIGN_FOUNDERS = 64;
+
     private final MemberConfiguration<?, ?, ?> settings;
-    private final World world;
+    private final PresenceProber prober;
     private final DataDirectory directory;
     private final MemberAddressTracker contacts;
     private final DeferredNetworkReference network;
@@ -51,21 +55,22 @@ public final class VacantAddressCaller implements AutoCloseable {
     /** How many probes in a row have found an empty process, by address. */
     private final Map<String, Long> emptyProbes = new ConcurrentHashMap<>();
 
-    /** A caller without a cluster ID, which an empty process would refuse. Created when it is first needed. */
-    private @Nullable Caller caller;
+    /** The addresses to probe. They are only appended, because an address's position determines its peer ID. */
+    private final CopyOnWriteArrayList<String> addresses;
 
     private boolean closed;
 
     public VacantAddressCaller(
             MemberConfiguration<?, ?, ?> settings,
-            World world,
+            PresenceProber prober,
             DataDirectory directory,
             MemberAddressTracker contacts,
             DeferredNetworkReference network,
             World.Worker worker,
             LongPredicate isRemoved) {
         this.settings = settings;
-        this.world = world;
+        this.prober = prober;
+        addresses = new CopyOnWriteArrayList<>(settings.seedAddresses());
         this.directory = directory;
         this.contacts = contacts;
         this.network = network;
@@ -82,7 +87,6 @@ public final class VacantAddressCaller implements AutoCloseable {
 
     private synchronized void probe() {
         ClusterIdentityFile file = directory.member();
-        List<String> addresses = settings.seedAddresses();
         for (int i = 0; i < addresses.size() && !closed; i++) {
             String address = addresses.get(i);
             long unusedId = UNUSED_ID - i;
@@ -91,10 +95,7 @@ public final class VacantAddressCaller implements AutoCloseable {
                 connect(address, RawNode.NONE);
                 continue;
             }
-            if (caller == null) {
-                caller = world.networks().caller(settings.channelCredentials, settings.kind);
-            }
-            var unused = BootstrapProbeResult.ask(caller, address, false)
+            var unused = prober.ask(address)
                     .thenCompose(result -> peerFor(address, result, unusedId))
                     .thenAccept(peer -> worker.execute(() -> connect(address, peer)));
         }
@@ -118,11 +119,22 @@ public final class VacantAddressCaller implements AutoCloseable {
                 return contacts.memberAt(address).thenApply(id -> isRemoved.test(id) ? id : RawNode.NONE);
             }
             // Another cluster may have been bootstrapped by mistake, but a restore is deliberate.
-            if (!ClusterIds.isRestored(other.clusterId()) && isRemoved.test(FIRST_ID)) {
-                return CompletableFuture.completedFuture(FIRST_ID);
+            if (!ClusterIds.isRestored(other.clusterId())) {
+                return CompletableFuture.completedFuture(peerInOtherCluster(address, other, unusedId));
             }
         }
         return CompletableFuture.completedFuture(RawNode.NONE);
+    }
+
+    private long peerInOtherCluster(String address, InCluster other, long unusedId) {
+        if (addresses.size() + other.founders().size() <= settings.seedAddresses().size() + MAX_FOREIGN_FOUNDERS) {
+            other.founders().forEach(founder -> addresses.addIfAbsent(founder.address()));
+        }
+        boolean isFirst = other.peers().size() <= 1 || other.peers().get(0).equals(address);
+        if (isFirst && isRemoved.test(FIRST_ID)) {
+            return FIRST_ID;
+        }
+        return other.founders().size() > 1 ? unusedId : RawNode.NONE;
     }
 
     private synchronized void connect(String address, long peer) {
@@ -141,7 +153,9 @@ public final class VacantAddressCaller implements AutoCloseable {
 
     /** Closes the connection to a waiting process that has seen the handshake. A retry could disturb its join. */
     public synchronized void onRefused(long peer) {
-        if (!closed && !isRemoved.test(peer) && connections.values().remove(peer)) {
+        if (!closed
+                && !isRemoved.test(peer)
+                && connections.entrySet().removeIf(open -> open.getValue() == peer && emptyProbes.containsKey(open.getKey()))) {
             network.transport().removePeer(peer);
         }
     }
@@ -149,8 +163,5 @@ public final class VacantAddressCaller implements AutoCloseable {
     @Override
     public synchronized void close() {
         closed = true;
-        if (caller != null) {
-            caller.close();
-        }
     }
 }

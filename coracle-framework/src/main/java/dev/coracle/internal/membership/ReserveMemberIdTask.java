@@ -45,6 +45,21 @@ public record ReserveMemberIdTask(String clusterName, String address, long incar
                     "the name \"" + clusterName + "\" is not that of this cluster, \"" + ownName + "\""));
             return;
         }
+        String refusal = local.joinRefusalWhileAlone();
+        if (refusal == null) {
+            reserve(local, deadlineNanos, reply);
+            return;
+        }
+        local.withMembership(deadlineNanos, reply, members -> {
+            if (members.table().members().size() > 1) {
+                reserve(local, deadlineNanos, reply);
+            } else {
+                reply.failed(ReplyCallbackFactory.refused(refusal));
+            }
+        });
+    }
+
+    private void reserve(LeaderTaskContext local, long deadlineNanos, Reply<JoinClusterResponse> reply) {
         local.rules()
                 .ticketId(
                         local,

@@ -107,7 +107,7 @@ final class DataDirectoryInitializer {
         }
         ClusterIdentityFile file = newMember.create(deadlineNanos);
         directory.setFounder(
-                file.dialect() == Dialect.NATIVE && file.firstMembers().size() == 1);
+                file.dialect() == Dialect.NATIVE && (file.firstMembers().size() == 1 || file.knowsAllFounders()));
         directory.setClusterFile(file);
         directory.setPromisedIncarnation(0);
         return file;
@@ -171,25 +171,18 @@ final class DataDirectoryInitializer {
      */
     private void requireSameCluster(ClusterIdentityFile found) throws StartException {
         boolean alone = found.peers().keySet().stream().allMatch(member -> member == found.id());
-        if (settings.mode instanceof MemberConfiguration.Mode.Listed || found.dialect() != Dialect.NATIVE || !alone) {
+        if (!settings.mayRejoin() || found.dialect() != Dialect.NATIVE || !alone) {
             return;
         }
-        Map<String, byte[]> replies =
-                seeds.callAll(settings.seedAddresses(), CallKind.IDENTIFY, ApplicationKindCompatibility.NONE);
+        Map<String, byte[]> replies = seeds.identifyAll();
         replies.values().removeIf(reply -> belongsTo(settings.ignoreCluster, reply));
         if (!replies.isEmpty() && replies.values().stream().noneMatch(reply -> belongsTo(found.clusterId(), reply))) {
-            throw contradiction(settings.name(modeSetting()) + ": " + String.join(", ", replies.keySet())
+            String setting = settings.mode instanceof MemberConfiguration.Mode.Join ? "join" : "founders";
+            throw contradiction(settings.name(setting) + ": " + String.join(", ", replies.keySet())
                     + " belongs to another cluster than " + MemberIds.nameOf(found.id()) + " in " + directory.path()
                     + ", which is the only member of its cluster. To join that other cluster, start with an empty"
                     + " directory; to keep this one, do not name the address");
         }
-    }
-
-    private String modeSetting() {
-        if (settings.mode instanceof MemberConfiguration.Mode.Founders) {
-            return "founders";
-        }
-        return settings.mode instanceof MemberConfiguration.Mode.Join ? "join" : "bootstrap";
     }
 
     private static boolean belongsTo(long clusterId, byte[] identity) {

@@ -34,8 +34,6 @@ import org.slf4j.LoggerFactory;
  * according to the start mode.
  */
 final class NewMemberInitializer {
-    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
-
     private final MemberConfiguration<?, ?, ?> settings;
     private final World world;
     private final World.Worker worker;
@@ -128,12 +126,7 @@ final class NewMemberInitializer {
             return join(
                     former == null ? join.addresses() : seeds.withRemainingPeers(former), incarnation, deadlineNanos);
         }
-        List<String> reachable = List.copyOf(seeds.callAll(settings.seedAddresses(), CallKind.DIALECT, settings.kind)
-                .keySet());
-        if (!reachable.isEmpty()) {
-            LOG.info("{} already form a cluster; joining it instead of creating a new one", reachable);
-            return join(reachable, incarnation, deadlineNanos);
-        }
+        new StartModeGuard(settings, world).requireMayBootstrapAlone();
         long id = settings.id == 0 ? 1 : settings.id;
         // If the configured port is 0, this address is provisional. The address with the real port is written with the
         // first log entry.

@@ -1,5 +1,6 @@
 package dev.coracle.internal.process;
 
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.Caller;
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
@@ -53,19 +54,17 @@ final class SeedAddressClient {
     }
 
     /**
-     * Calls each address once, except this node's own.
+     * Asks each configured address except this node's own for its identity.
      *
      * @return the responses by address; the response is empty for a node that runs the Rust library raftify
-     * @throws StartException if only clusters of a different kind respond
      */
-    Map<String, byte[]> callAll(List<String> addresses, CallKind kind, String clusterKind) throws StartException {
+    Map<String, byte[]> identifyAll() throws StartException {
         Map<String, byte[]> replies = new LinkedHashMap<>();
-        String otherKind = null;
-        try (Caller caller = world.networks().caller(settings.channelCredentials, clusterKind)) {
+        try (Caller caller = world.networks().caller(settings.channelCredentials, ApplicationKindCompatibility.NONE)) {
             Map<String, CompletableFuture<byte[]>> calls = new LinkedHashMap<>();
-            for (String address : addresses) {
+            for (String address : settings.seedAddresses()) {
                 if (!address.equals(settings.ownAddress())) {
-                    calls.put(address, caller.call(address, kind.number(), new byte[0], DIALECT_TIMEOUT));
+                    calls.put(address, caller.call(address, CallKind.IDENTIFY.number(), new byte[0], DIALECT_TIMEOUT));
                 }
             }
             for (Map.Entry<String, CompletableFuture<byte[]>> call : calls.entrySet()) {
@@ -77,16 +76,11 @@ final class SeedAddressClient {
                         // This node does not implement Coracle's RPCs, so it must run raftify, the Rust Raft library
                         // with which Coracle interoperates. Record an empty response to show that it is running.
                         replies.put(call.getKey(), new byte[0]);
-                    } else if (RpcClientUtils.isOtherCluster(e)) {
-                        otherKind = RpcClientUtils.text(e);
                     }
                 }
             }
         } catch (IllegalArgumentException e) {
             throw new StartException(StartException.Kind.UNREACHABLE, String.valueOf(e.getMessage()), e);
-        }
-        if (otherKind != null && replies.isEmpty()) {
-            throw new StartException(StartException.Kind.REFUSED, settings.name("bootstrap") + ": " + otherKind);
         }
         return replies;
     }

@@ -35,6 +35,7 @@ public record LeaderTaskContext(
         RaftNode node,
         ReplicatedState<?, ?> replica,
         MembershipChangePolicy rules,
+        @Nullable String joinRefusalWhileAlone,
         NewMemberCompatibilityCheck newcomers,
         CommandAdmissionGate commands,
         CommandSchemaGate schemas,

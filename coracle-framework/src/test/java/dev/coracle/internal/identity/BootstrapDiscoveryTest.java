@@ -96,7 +96,7 @@ class BootstrapDiscoveryTest {
     private byte[] member(long clusterId, long incarnationOfSelf) {
         List<Founder> founders = List.of(new Founder(self, incarnationOfSelf), new Founder(B, 2), new Founder(C, 3));
         return new BootstrapProbeResult.InCluster(
-                        configuration, clusterId, configuration.addresses(), founders, List.of())
+                        configuration, clusterId, configuration.addresses(), founders, List.of(), 0, false)
                 .encode();
     }
 
@@ -144,7 +144,7 @@ class BootstrapDiscoveryTest {
     void aStrangerIsNotJoinedButAReleasedMemberIs() throws Exception {
         List<String> others = List.of("x:1");
         byte[] stranger = new BootstrapProbeResult.InCluster(
-                        new Configuration("default", others), 78, others, List.of(), List.of())
+                        new Configuration("default", others), 78, others, List.of(), List.of(), 0, false)
                 .encode();
         assertThat(search((address, round) -> address.equals(B) ? stranger : null))
                 .isEqualTo(new Outcome.Join(List.of(C)));
@@ -167,15 +167,19 @@ class BootstrapDiscoveryTest {
                         .parseHex("02000000016e0000000100000003623a31000000000000004d0000000100000003633a31"
                                 + "0000000100000003623a310000000000000007")))
                 .isEqualTo(new BootstrapProbeResult.InCluster(
-                        given, CLUSTER, List.of(C), List.of(new Founder(B, 7)), List.of()));
+                        given, CLUSTER, List.of(C), List.of(new Founder(B, 7)), List.of(), 0, false));
     }
 
     @Test
-    void theRemovedMembersFollowTheFounders() throws Exception {
-        String reply =
+    void laterFieldsFollowTheFounders() throws Exception {
+        Configuration given = new Configuration("n", List.of(B));
+        String older =
                 "02000000016e0000000100000003623a31000000000000004d0000000000000000" + "000000010000000000000004";
-        BootstrapProbeResult.InCluster member = new BootstrapProbeResult.InCluster(
-                new Configuration("n", List.of(B)), CLUSTER, List.of(), List.of(), List.of(4L));
+        assertThat(BootstrapProbeResult.decode(HexFormat.of().parseHex(older)))
+                .isEqualTo(new BootstrapProbeResult.InCluster(given, CLUSTER, List.of(), List.of(), List.of(4L), 0, false));
+
+        String reply = older + "0000000000000009" + "01";
+        var member = new BootstrapProbeResult.InCluster(given, CLUSTER, List.of(), List.of(), List.of(4L), 9, true);
         assertThat(HexFormat.of().formatHex(member.encode())).isEqualTo(reply);
         assertThat(BootstrapProbeResult.decode(HexFormat.of().parseHex(reply + "ff")))
                 .isEqualTo(member);

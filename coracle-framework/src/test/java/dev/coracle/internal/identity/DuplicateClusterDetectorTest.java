@@ -55,7 +55,7 @@ class DuplicateClusterDetectorTest {
         cluster.close();
     }
 
-    /** The address of a founder whose directory was emptied; its companion b still runs. */
+    /** The address of a founder whose directory was emptied; its peer b still runs. */
     private String emptiedFounder() throws Exception {
         Raft<String, Long, Journal> founder = cluster.start("a");
         cluster.start("b", builder -> builder.join(founder.raftAddress()));
@@ -140,6 +140,7 @@ class DuplicateClusterDetectorTest {
         DuplicateClusterDetector check = new DuplicateClusterDetector(
                 settings,
                 Hosts.directory(raft),
+                new PresenceProber(settings, World.real()),
                 World.real().clock(),
                 Engines.worker(raft),
                 replayed::get,
@@ -224,26 +225,16 @@ class DuplicateClusterDetectorTest {
     }
 
     @Test
-    void aFounderThatKnowsItsCompanionsJoinsThemWhenItsDirectoryWasEmptied() throws Exception {
+    void aFirstMemberThatHasSwitchedToFoundersJoinsTheOthersWhenItsDirectoryWasEmptied() throws Exception {
         cluster.with(builder -> builder.requestTimeout(Cluster.PATIENCE));
-        List<String> free = Cluster.freeAddresses(3);
-        String[] companions = free.toArray(String[]::new);
-        for (String name : List.of("a", "b", "c")) {
-            String address = free.get(name.charAt(0) - 'a');
-            cluster.start(name, builder -> {
-                builder.raftAddress(address);
-                if (name.equals("a")) {
-                    builder.bootstrap(companions);
-                } else {
-                    builder.join(companions);
-                }
-            });
-        }
+        String[] all = Cluster.freeAddresses(3).toArray(String[]::new);
+        cluster.start("a", builder -> builder.raftAddress(all[0]));
+        cluster.start("b", builder -> builder.raftAddress(all[1]).join(all));
+        cluster.start("c", builder -> builder.raftAddress(all[2]).join(all));
         cluster.get("a").propose("one").join();
         cluster.stop("a");
         empty("a");
-        Raft<String, Long, Journal> again =
-                cluster.start("a", builder -> builder.raftAddress(free.get(0)).bootstrap(companions));
+        Raft<String, Long, Journal> again = cluster.start("a", builder -> builder.raftAddress(all[0]).founders(all));
         assertThat(again.id()).isEqualTo(4);
         assertThat(again.propose("two").join()).isEqualTo(2);
     }

@@ -29,6 +29,8 @@ public record HostPort(String host, int port) {
      */
     private static final Pattern NAME = Pattern.compile("[\\w.-]+");
 
+    private static final Pattern NO_LOOKUP = Pattern.compile("(?i)[\\d.]+|.*:.*|localhost");
+
     /**
      * Parses an address of the form {@code host:port}.
      *
@@ -88,6 +90,11 @@ public record HostPort(String host, int port) {
     /** Tells whether the host is a wildcard such as {@code 0.0.0.0}, which stands for all addresses of the machine. */
     public boolean isWildcard() {
         return WILDCARDS.contains(host);
+    }
+
+    /** Tells whether the host is a name that may need a name server, rather than an IP address or {@code localhost}. */
+    public boolean isDnsName() {
+        return !NO_LOOKUP.matcher(host).matches();
     }
 
     /**

@@ -1,5 +1,7 @@
 package dev.coracle.node.transport;
 
+import org.junit.jupiter.api.Test;
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.URI;
@@ -8,6 +10,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class HostPortTest {
+    @Test
+    void onlyANameOtherThanLocalhostNeedsANameServer() {
+        assertThat(List.of("a", "1a", "store-0.shop")).allMatch(host -> new HostPort(host, 1).isDnsName());
+        assertThat(List.of("10.0.0.1", "::1", "LocalHost")).noneMatch(host -> new HostPort(host, 1).isDnsName());
+    }
+
     @ParameterizedTest
     @CsvSource({
         "127.0.0.1:0, true",

@@ -36,6 +36,12 @@ final class PodBugs {
                     "vacantAddresses.start(timing);",
                     ""),
             new Mutant(
+                    "a late call does not stop a second cluster",
+                    "CLUSTERS_APART",
+                    "internal/identity/DuplicateClusterDetector.java",
+                    "probe(caller);",
+                    ""),
+            new Mutant(
                     "a removed founder forgets its cluster",
                     "RECOVERY",
                     "internal/identity/ClusterDiscoveryResponses.java",

@@ -13,7 +13,7 @@ final class MemberOptionGroups {
 
     private static final List<Group> GROUPS = List.of(
             new Group("Member", "raft-address advertise-address data-dir web-server config priority"),
-            new Group("First start", "founders join learner replaces members companions dialect"),
+            new Group("First start", "founders join learner replaces members dialect"),
             new Group("Safeguards", "cluster-name require-data"),
             new Group("TLS", "tls-file cert key key-password-file cacert cert-roles insecure"),
             new Group(

@@ -1,5 +1,6 @@
 package dev.coracle.server.internal.member;
 
+import dev.coracle.server.internal.settings.SettingsFile;
 import static java.util.stream.Collectors.joining;
 
 import dev.coracle.Member;
@@ -160,16 +161,6 @@ public abstract class MemberOptions {
         private @Nullable List<String> members;
 
         @Option(
-                names = {"--companions", "--bootstrap"},
-                paramLabel = "HOST:PORT",
-                split = "\\s*,\\s*",
-                splitSynopsisLabel = ",",
-                description =
-                        "For the first member: with an empty data directory, joins the cluster at these addresses if"
-                                + " there is one, and otherwise bootstraps a new cluster.")
-        private @Nullable List<String> companions;
-
-        @Option(
                 names = "--founders",
                 paramLabel = "HOST:PORT",
                 split = "\\s*,\\s*",
@@ -179,6 +170,9 @@ public abstract class MemberOptions {
                         + " them if all are empty.")
         private @Nullable List<String> founders;
     }
+
+    @Option(names = {"--companions", "--bootstrap"}, arity = "0..1", hidden = true)
+    private @Nullable String removedCompanions;
 
     @Option(
             names = "--replaces",
@@ -405,7 +399,6 @@ public abstract class MemberOptions {
             case "advertiseAddress" -> "--advertise-address";
             case "dataDirectory" -> "--data-dir";
             case "join" -> "--join";
-            case "bootstrap" -> "--companions";
             case "founders" -> "--founders";
             case "replaces" -> "--replaces";
             case "removeLostAfter" -> "--remove-lost-after";
@@ -435,7 +428,9 @@ public abstract class MemberOptions {
     }
 
     private Consumer<RaftBuilder<?, ?, ?>> chooseOrigin(String advertised) throws ConfigException {
-        if (origin == null) {
+        if (removedCompanions != null) {
+            throw new IllegalArgumentException("--companions: " + SettingsFile.COMPANIONS_REMOVED);
+        } else if (origin == null) {
             return RaftBuilder::bootstrap;
         } else if (origin.peers != null) {
             String[] peers = addresses("--join", origin.peers);
@@ -443,9 +438,6 @@ public abstract class MemberOptions {
         } else if (origin.founders != null) {
             String[] founders = addresses("--founders", origin.founders);
             return builder -> builder.founders(founders);
-        } else if (origin.companions != null) {
-            String[] companions = addresses("--companions", origin.companions);
-            return builder -> builder.bootstrap(companions);
         } else if (origin.members != null) {
             String listOrFile = String.join(",", origin.members);
             List<Member> members = InitialMembersParser.read("--members", listOrFile);

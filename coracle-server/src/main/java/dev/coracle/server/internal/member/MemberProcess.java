@@ -32,9 +32,9 @@ import picocli.CommandLine.Spec;
 public final class MemberProcess {
     public static final String SYNOPSIS = "${COMMAND-FULL-NAME} --raft-address HOST:PORT [OPTIONS]";
     public static final String STARTS =
-            "By default, the first start bootstraps a cluster with only this member. Use --founders to start a"
-                    + " cluster of several members, and --join to add a member to it. Later starts continue from the"
-                    + " data directory, whichever of these options is given.";
+            "Use --founders to start a cluster, and --join to add a member to it. On loopback, a first start without"
+                    + " either bootstraps a cluster with only this member. Later starts continue from the data"
+                    + " directory, whichever of these options is given.";
     public static final String SOURCES =
             "Each option can also be an environment variable, such as CORACLE_DATA_DIR for --data-dir,"
                     + " or a key such as data_dir in the table [${COMMAND-NAME}] of the --config file. Arguments"

@@ -18,6 +18,10 @@ import picocli.CommandLine.ParameterException;
  * dashes.
  */
 public final class SettingsFile extends OptionsFromEnvironment {
+    /** The upgrade step for the option {@code companions} and its alias {@code bootstrap}. */
+    public static final String COMPANIONS_REMOVED =
+            "was removed; set founders to the advertised addresses of all members instead, or join in raftify's dialect";
+
     /**
      * The configuration keys for which an empty value selects the default. Other keys must not be empty, because an
      * empty value probably comes from a template variable that was not filled in.
@@ -111,7 +115,7 @@ public final class SettingsFile extends OptionsFromEnvironment {
                     keys,
                     key -> RaftifyConfig.SETTINGS.contains(key)
                             ? "is not an option; put it at the top of the file, above [" + command.name() + "]"
-                            : MisspelledNameMatcher.advice(key, keys));
+                            : key.matches("companions|bootstrap") ? COMPANIONS_REMOVED : MisspelledNameMatcher.advice(key, keys));
         } catch (ConfigException e) {
             throw refusal(command, e);
         }

@@ -93,9 +93,11 @@ class SettingsFileTest {
             memstore.tick_interval = 1                             | memstore.tick_interval | above [memstore]
             raft_addr = 'a:1'                                      | raft_addr             | put it below [memstore]
             store.raft_addr = 'a:1'                                | store                 | this command reads [memstore]
-            memstore.companions = ['', '']                         | memstore.companions   | must not be empty
-            memstore.companions = ','                              | memstore.companions   | has no address
-            memstore = { peer_addr = 'a:1', companions = ['b:1'] } | memstore.companions   | mutually exclusive
+            memstore.founders = ['', '']                           | memstore.founders     | must not be empty
+            memstore.founders = ','                                | memstore.founders     | has no address
+            memstore.companions = ['a:1']                          | memstore.companions   | was removed; set founders
+            memstore.bootstrap = 'a:1'                             | memstore.bootstrap    | was removed; set founders
+            memstore = { peer_addr = 'a:1', founders = ['b:1'] }   | memstore.founders     | mutually exclusive
             memstore = { peer_addr = 'a:1', cluster_config = 'b' } | memstore.peer_addr    | mutually exclusive
             memstore.request_timeout = '0s'                        | memstore.request_timeout | greater than 0
             cluster_id = 'a'; memstore.cluster_name = 'b'          | memstore.cluster_name | contradicts
@@ -112,16 +114,15 @@ class SettingsFileTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             peer_addr = ['a:1']                | --peer-addr       | [a:1]
-            peer_addr = 'a:1'; companions = [] | --peer-addr       | [a:1]
+            peer_addr = 'a:1'; skip_entry = [] | --peer-addr       | [a:1]
             join = ['a:1', 'b:1']              | --peer-addr       | [a:1, b:1]
-            bootstrap = 'a:1'                  | --companions      | [a:1]
             members = ['1=127.0.0.1:8', '2=b:1'] | --cluster-config | [1=127.0.0.1:8,2=b:1]
             data_directory = 'a'               | --data-dir        | a
             advertise_address = ''; priority = 1 | --priority      | 1
             max_state_bytes = '256MiB'         | --max-state-bytes | 268435456
             max_entry_bytes = '64KiB'          | --max-entry-bytes | 65536
             segment_bytes = 8_192              | --segment-bytes   | 8192
-            companions = 'a:1,b:1'             | --companions      | [a:1, b:1]
+            founders = 'a:1,b:1'               | --founders        | [a:1, b:1]
             cluster_name = 2024 # the year        | --cluster-name    | 2024
             cluster_name = 1.5                 | --cluster-name    | 1.5
             priority = '7'; web_server = ''    | --priority        | 7
@@ -156,7 +157,7 @@ class SettingsFileTest {
     void anArgumentOverridesTheFile() throws IOException {
         assertThat(error("memstore.peer_addr = ''", ADDRESS, "--join=a:1", "--join=b:1"))
                 .isEmpty();
-        assertThat(error("memstore = { peer_addr = '', companions = ['b:1'] }", ADDRESS, "--peer-addr=a:1"))
+        assertThat(error("memstore = { peer_addr = '', founders = ['b:1'] }", ADDRESS, "--peer-addr=a:1"))
                 .isEmpty();
     }
 
@@ -167,7 +168,7 @@ class SettingsFileTest {
                 "--data-dir=data\r",
                 "--data-dir=\"data\"",
                 "--peer-addr=",
-                "--companions=",
+                "--founders=",
                 "--require-data=1"
             })
     void aMangledArgumentIsRefused(String argument) throws IOException {
@@ -218,7 +219,7 @@ class SettingsFileTest {
     void otherVariablesGetAWarningAtMost() {
         Map<String, String> environment = Map.of(
                 "CORACLE_PORT", "1", "CORACLE_WEB_SERVICE_HOST", "a", "CORACLE_PEER_ADDRS", "a:1", "CORACLE_CERT", "");
-        assertThat(UnusedEnvironmentVariables.check(environment, command.parseArgs(ADDRESS, "--companions=a:1")))
+        assertThat(UnusedEnvironmentVariables.check(environment, command.parseArgs(ADDRESS, "--founders=a:1")))
                 .containsExactly(
                         "CORACLE_CERT: is empty, and counts as not set",
                         "CORACLE_PEER_ADDRS: unknown variable, has no effect");
@@ -229,7 +230,7 @@ class SettingsFileTest {
         Random random = new Random(1);
         for (int i = 0; i < 100; i++) {
             char[] text =
-                    "tick_interval = '50ms'\n[memstore]\ndata_dir = \"a\\u0062\"\ncompanions = ['a:1']\npriority = 0x10"
+                    "tick_interval = '50ms'\n[memstore]\ndata_dir = \"a\\u0062\"\nfounders = ['a:1']\npriority = 0x10"
                             .toCharArray();
             text[random.nextInt(text.length)] = (char) random.nextInt(160);
             assertThat(error(new String(text), ADDRESS)).matches("(?s)|.*a\\.toml: .*");

@@ -112,13 +112,13 @@ public final class SingleGroupCluster<C, R extends @Nullable Object> extends Sim
     }
 
     /**
-     * Starts a member on {@code host}. If its disk has data, the member resumes from that data. Otherwise, if one of
-     * the hosts {@code companions} already belongs to a cluster, the member joins that cluster. Otherwise it founds a
-     * new cluster.
+     * Starts a member on {@code host}. If its disk has data, the member resumes from that data. Otherwise it joins
+     * through those of {@code others} on which a member runs, or bootstraps a cluster alone if there are none.
      */
-    public void startFounder(int host, List<Integer> companions) {
+    public void startFounder(int host, List<Integer> others) {
         raftChecker().onFirstVoters(Set.of(1L));
-        start(host, builder -> builder.bootstrap(addresses(companions)));
+        List<Integer> running = others.stream().filter(other -> member(other) != null).toList();
+        start(host, builder -> running.isEmpty() ? builder.bootstrap() : builder.join(addresses(running)));
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.coracle.testkit.internal.run;
 
+import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.Codec;
 import dev.coracle.Raft;
 import dev.coracle.StateMachine;
@@ -127,7 +128,11 @@ public final class StatefulSetSimulation implements SeededSimulationRun {
                 processes.run(TEMPTATION);
             } else if (losesVolumes && founders == 3 && random.nextBoolean()) {
                 removeFounders();
-                letFoundersReturn();
+                if (random.nextInt(3) == 0) {
+                    letFoundersReturnUnreachable();
+                } else {
+                    letFoundersReturn();
+                }
             }
         }
         return new SeedReport(
@@ -187,6 +192,21 @@ public final class StatefulSetSimulation implements SeededSimulationRun {
             cluster.startJoining(0, List.of(founders), 0);
         }
         requireAllWrites();
+    }
+
+    private void letFoundersReturnUnreachable() {
+        IntStream.range(0, founders).forEach(host -> pods.setDown(host, true));
+        new UnreachableFoundersScenario(
+                        processes,
+                        random,
+                        processes.addresses().subList(0, founders),
+                        () -> Raft.builder(new Numbers(), Codec.int32(), Codec.int32())
+                                .dataDirectory(MemberFilePaths.DIRECTORY)
+                                .segmentBytes(16_384)
+                                .tickInterval(SimulationTimeouts.TICK)
+                                .requestTimeout(SimulationTimeouts.REQUEST_TIMEOUT)
+                                .removeLostAfter(REMOVAL_WAIT, 3))
+                .run();
     }
 
     private void writeWhileFoundersCrash() {

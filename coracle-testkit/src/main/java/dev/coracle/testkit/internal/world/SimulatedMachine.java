@@ -134,7 +134,7 @@ public final class SimulatedMachine {
     }
 
     /** Cuts this host's power. The host's process ends, and the disk loses a random subset of its unsynced writes. */
-    void crash() {
+    public void crash() {
         endProcess();
         if (torn != null) {
             int kept = longestIncompletePrefix(torn);
