@@ -31,9 +31,10 @@ import java.util.Objects;
  * <ul>
  *   <li>Decoding is deterministic. No constructor or deserializer may use the current time, random numbers, or machine
  *       settings such as the time zone or locale.
- *   <li>Collections have a defined order. Jackson decodes a {@code Set} as a {@code HashSet}, whose order differs
- *       between members for enums and other objects with an identity hash code. Use
- *       {@code @JsonDeserialize(as = LinkedHashSet.class)} to keep the encoded order.
+ *   <li>Collections have a defined order. A {@code Set} or {@code HashMap} keeps its encoded order if it holds enums,
+ *       objects without a {@code hashCode} method, or records that contain either. Otherwise it is in hash order. If
+ *       an element's own {@code hashCode} uses an enum's, as that of a Kotlin data class may, or if the elements have
+ *       {@code @JsonIdentityInfo}, use {@code @JsonDeserialize(as = LinkedHashSet.class)}.
  *   <li>Later versions can read what earlier versions wrote to logs and snapshots. New properties are absent in old
  *       data, and {@code @JsonAlias} keeps old names readable.
  * </ul>
@@ -56,7 +57,7 @@ public final class JacksonCodec<T> implements Codec.Plain<T>, Codec.LenientForRe
     private JacksonCodec(ObjectMapper mapper, JavaType type) {
         this.type = type;
         writer = mapper.writerFor(type);
-        reader = mapper.readerFor(type)
+        reader = StableOrderDeserializer.addedTo(mapper).readerFor(type)
                 .with(
                         DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES,
                         DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
