@@ -232,7 +232,7 @@ abstract class RaftFormat implements MessageCodec {
 
         @Override
         protected void write(Snapshot snapshot, ProtobufWriter out) throws IOException {
-            out.bytes(1, snapshot.data());
+            out.bytes(1, snapshot.hasData() ? snapshot.data() : Bytes.EMPTY);
             if (presence == Presence.EXPLICIT || !snapshot.metadata().equals(SnapshotMetadata.EMPTY)) {
                 out.message(2, snapshotMetadata, snapshot.metadata());
             }

@@ -8,6 +8,9 @@ public final class Bytes {
     /** The empty byte sequence. */
     public static final Bytes EMPTY = new Bytes(new byte[0]);
 
+    /** Marks the data of a {@link Snapshot} that is stored separately. Only its identity differs from {@link #EMPTY}. */
+    static final Bytes ABSENT = new Bytes(new byte[0]);
+
     private final byte[] bytes;
 
     private Bytes(byte[] bytes) {

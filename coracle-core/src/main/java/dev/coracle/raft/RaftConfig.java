@@ -69,7 +69,7 @@ public final class RaftConfig {
         disableProposalForwarding = b.disableProposalForwarding;
         disableConfChangeValidation = b.disableConfChangeValidation;
         stepDownOnRemoval = b.stepDownOnRemoval;
-        votesWaitForStorage = b.votesWaitForStorage;
+        votesWaitForStorage = b.votesWaitForStorage == null ? b.asyncStorageWrites : b.votesWaitForStorage;
         priority = b.priority;
         groupCommit = b.groupCommit;
         shareCommit = b.shareCommit;
@@ -123,7 +123,7 @@ public final class RaftConfig {
         private boolean disableProposalForwarding;
         private boolean disableConfChangeValidation;
         private boolean stepDownOnRemoval;
-        private boolean votesWaitForStorage;
+        private @Nullable Boolean votesWaitForStorage;
         private long priority;
         private boolean groupCommit;
         private boolean shareCommit;
@@ -308,9 +308,9 @@ public final class RaftConfig {
         }
 
         /**
-         * Sets whether a candidate sends vote requests only after its new term and its own vote are durable. Enable
-         * this together with {@link #asyncStorageWrites}. Otherwise, an elected candidate could crash, forget its term,
-         * and be elected again in that term with a different log. The default is false, as in etcd.
+         * Sets whether a candidate sends vote requests only after its new term and its own vote are durable. The
+         * default is true with {@link #asyncStorageWrites}, unlike in etcd. If you turn it off, an elected candidate can
+         * crash, forget its term, and be elected again in that term with a different log.
          */
         public Builder votesWaitForStorage(boolean value) {
             votesWaitForStorage = value;

@@ -10,16 +10,29 @@ public record Snapshot(SnapshotMetadata metadata, Bytes data) {
 
     /** Returns a snapshot with the given metadata and no data, for data that is stored separately. */
     public static Snapshot of(SnapshotMetadata metadata) {
-        return new Snapshot(metadata, Bytes.EMPTY);
+        return new Snapshot(metadata, Bytes.ABSENT);
     }
 
     /**
-     * Returns the application's state, if it travels with the snapshot. <strong>The data is empty in a snapshot that one
-     * of Coracle's transports has received</strong>, so restoring from it silently loses the state. Read the data with
-     * {@code SnapshotStore.open(group, metadata().id())} instead.
+     * Returns whether the application's state travels with this snapshot. It does not in a snapshot from {@link #of},
+     * or in one that Coracle's transports have received.
+     */
+    @SuppressWarnings("ReferenceEquality") // The marker equals an empty state.
+    public boolean hasData() {
+        return data != Bytes.ABSENT;
+    }
+
+    /**
+     * Returns the application's state.
+     *
+     * @throws IllegalStateException if the state is stored separately; see {@link #hasData}
      */
     @Override
     public Bytes data() {
+        if (!hasData()) {
+            throw new IllegalStateException("the data of the snapshot at index " + index()
+                    + " is stored separately; read it with SnapshotStore.open(group, snapshot.metadata().id())");
+        }
         return data;
     }
 

@@ -133,7 +133,7 @@ class HandedOutTest {
         int messages = first.messages().size();
         List<Message> responses =
                 only(StorageAppend.class, first.messages()).get(0).responses();
-        assertThat(responses).hasSize(1);
+        assertThat(responses).as("its own vote, and the request for the other").hasSize(2);
 
         raw.campaign();
         raw.readIndex(Bytes.EMPTY);

@@ -535,6 +535,16 @@ class RaftRsSwitchesTest {
     }
 
     @Test
+    void requestsForVotesWaitByDefaultWithAsynchronousStorage() {
+        TestServer candidate = TestServer.of(1, options -> options.asyncStorageWrites(true), 1L, 2L, 3L);
+
+        candidate.campaign();
+
+        assertThat(candidate.sent()).isEmpty();
+        assertThat(candidate.persist()).hasSize(2).allMatch(Message.Vote.class::isInstance);
+    }
+
+    @Test
     void requestsForPreVotesPromiseNothingAndDoNotWait() {
         TestServer candidate =
                 TestServer.of(1, options -> options.votesWaitForStorage(true).preVote(true), 1L, 2L, 3L);

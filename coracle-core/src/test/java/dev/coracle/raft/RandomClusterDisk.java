@@ -133,7 +133,7 @@ final class RandomClusterDisk implements Storage {
             }
         }
         if (snapshot != null && snapshot.index() > before) {
-            copy.createSnapshot(snapshot.index(), snapshot.metadata().confState(), snapshot.data());
+            copy.createSnapshot(snapshot.index(), snapshot.metadata().confState(), snapshot.hasData() ? snapshot.data() : Bytes.EMPTY);
         }
         return copy;
     }

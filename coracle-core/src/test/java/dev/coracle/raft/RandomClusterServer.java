@@ -164,7 +164,7 @@ final class RandomClusterServer {
     }
 
     private static long stateHashOf(Snapshot snapshot) {
-        return snapshot.data().isEmpty()
+        return !snapshot.hasData() || snapshot.data().isEmpty()
                 ? 0
                 : ByteBuffer.wrap(snapshot.data().array()).getLong();
     }

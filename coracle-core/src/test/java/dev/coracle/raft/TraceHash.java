@@ -64,7 +64,7 @@ final class TraceHash {
         if (!snapshot.isEmpty()) {
             add(snapshot.term());
             add(snapshot.metadata().confState());
-            add(snapshot.data().array());
+            add(snapshot.hasData() ? snapshot.data().array() : new byte[0]);
         }
     }
 

@@ -178,7 +178,7 @@ public final class ReadyLoop {
             log.sync();
         }
         if (hasSnapshot) {
-            restore(ready.snapshot().metadata()); // ready.snapshot().data() is empty
+            restore(ready.snapshot().metadata()); // The transport has written the data to the snapshot store.
         }
         storage.append(ready.entries());
 

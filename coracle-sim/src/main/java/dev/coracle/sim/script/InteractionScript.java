@@ -102,6 +102,8 @@ final class InteractionScript implements ScriptInterpreter {
     private void addNodes(ScriptDirective directive) throws CommandException {
         int count = ScriptArgumentParser.integer(directive.argument(0).key());
         RaftConfig.Builder config = RaftConfig.builder()
+                // etcd's scripts expect the vote requests before the candidate's own vote is durable.
+                .votesWaitForStorage(false)
                 .electionTicks(ScriptNode.ELECTION_TICKS)
                 .heartbeatTicks(ScriptNode.HEARTBEAT_TICKS)
                 .maxSizePerMessage(RaftConfig.NO_LIMIT)
