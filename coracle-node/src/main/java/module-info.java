@@ -21,7 +21,8 @@ module dev.coracle.node {
             dev.coracle.junit,
             dev.coracle.metrics,
             dev.coracle.server,
-            dev.coracle.spring;
+            dev.coracle.spring,
+            dev.coracle.store;
     exports dev.coracle.node.transport to
             dev.coracle,
             dev.coracle.cli,

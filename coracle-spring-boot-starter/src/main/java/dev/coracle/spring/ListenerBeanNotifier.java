@@ -1,5 +1,7 @@
 package dev.coracle.spring;
 
+import java.util.Objects;
+import dev.coracle.node.text.LogText;
 import dev.coracle.RaftListener;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -84,7 +86,7 @@ final class ListenerBeanNotifier implements SmartInitializingSingleton, Disposab
                 method.invoke(listener, arguments);
             } catch (InvocationTargetException e) {
                 LoggerFactory.getLogger(ListenerBeanNotifier.class)
-                        .error("a listener threw; the member continues", e.getCause());
+                        .error("a listener threw; the member continues", LogText.loggable(Objects.requireNonNullElse(e.getCause(), e)));
             }
         }
         return null;

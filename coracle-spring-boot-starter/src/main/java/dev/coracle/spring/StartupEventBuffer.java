@@ -1,5 +1,6 @@
 package dev.coracle.spring;
 
+import dev.coracle.node.text.LogText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -104,7 +105,7 @@ final class StartupEventBuffer implements ApplicationListener<ApplicationEvent>,
                 method.onApplicationEvent(event);
             }
         } catch (RuntimeException e) {
-            LOGGER.error("an event listener threw; the member continues", e);
+            LOGGER.error("an event listener threw; the member continues", LogText.loggable(e));
         }
     }
 

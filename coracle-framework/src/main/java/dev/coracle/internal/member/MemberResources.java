@@ -1,5 +1,6 @@
 package dev.coracle.internal.member;
 
+import dev.coracle.node.text.LogText;
 import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.internal.base.MemberIds;
@@ -97,7 +98,7 @@ public final class MemberResources {
     private void beginShutDown(StopReason reason) {
         try {
             if (reason.kind() == StopReason.Kind.FAILED) {
-                log.error("{} stops: {}", MemberIds.nameOf(id), reason.text());
+                log.error("{} stops: {}", MemberIds.nameOf(id), LogText.oneLine(reason.text()));
             } else if (id != RawNode.NONE) {
                 log.event("{} stops: {}", MemberIds.nameOf(id), reason.text());
             }

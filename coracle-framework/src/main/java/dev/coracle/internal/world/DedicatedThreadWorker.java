@@ -1,5 +1,6 @@
 package dev.coracle.internal.world;
 
+import dev.coracle.node.text.LogText;
 import dev.coracle.World;
 import dev.coracle.internal.base.FrameworkLogging;
 import java.util.concurrent.ThreadFactory;
@@ -113,7 +114,7 @@ final class DedicatedThreadWorker implements World.Worker {
 
     /** Returns an error handler that only logs. */
     static Consumer<Throwable> logging(String name) {
-        return thrown -> LOG.error("a task of {} failed", name, thrown);
+        return thrown -> LOG.error("a task of {} failed", name, LogText.loggable(thrown));
     }
 
     static void report(Consumer<Throwable> onError, Throwable thrown) {

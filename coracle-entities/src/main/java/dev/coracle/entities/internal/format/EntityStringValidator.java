@@ -2,6 +2,7 @@ package dev.coracle.entities.internal.format;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.coracle.node.text.LogText;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.Page;
 import java.util.Objects;
@@ -69,24 +70,7 @@ public final class EntityStringValidator {
     }
 
     public static String oneLine(String text) {
-        return text.replaceAll("\\p{Cc}", " ");
-    }
-
-    /**
-     * Returns a throwable that is safe to log. Exception messages may contain a caller's input, including control
-     * characters. If the throwable or one of its causes has control characters or suppressed exceptions, this method
-     * returns a copy without them.
-     */
-    public static Throwable loggable(Throwable thrown, int maxCauses) {
-        Throwable cause = thrown.getCause();
-        Throwable safeCause = cause == null || maxCauses == 0 ? null : loggable(cause, maxCauses - 1);
-        String text = thrown + " " + thrown.getMessage();
-        if (oneLine(text).equals(text) && Objects.equals(cause, safeCause) && thrown.getSuppressed().length == 0) {
-            return thrown;
-        }
-        Throwable copy = new Throwable(oneLine(thrown.toString()), safeCause);
-        copy.setStackTrace(thrown.getStackTrace());
-        return copy;
+        return LogText.oneLine(text);
     }
 
     /** Truncates a string. The result is valid Unicode, so it can always be encoded. */

@@ -1,5 +1,6 @@
 package dev.coracle.entities.internal.leader;
 
+import dev.coracle.node.text.LogText;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.RowKeys;
@@ -162,7 +163,7 @@ final class TaskOutcomeWriter {
                     + "\" (failure " + failures + " in this shard): " + EntityStringValidator.oneLine(failure);
             Throwable cause = outcome.cause();
             try {
-                LOG.warn(text, cause == null ? null : EntityStringValidator.loggable(cause, 8));
+                LOG.warn(text, cause == null ? null : LogText.loggable(cause));
             } catch (Throwable unprintable) {
                 LOG.warn(text);
             }

@@ -1,5 +1,6 @@
 package dev.coracle.entities.internal.rule;
 
+import dev.coracle.node.text.LogText;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.Command;
 import dev.coracle.entities.Entities;
@@ -170,7 +171,7 @@ public final class EntityHandlerRunner<S> {
             String text = "a handler of \"" + group + "\" threw for " + EntityStringValidator.quoted(key)
                     + ", and has changed nothing (" + failures + " since the start)";
             try {
-                LOG.warn(text, EntityStringValidator.loggable(thrown, 8));
+                LOG.warn(text, LogText.loggable(thrown));
             } catch (Throwable unprintable) {
                 LOG.warn("{}: {}", text, thrown.getClass().getName());
             }

@@ -1,5 +1,6 @@
 package dev.coracle.internal.hosts.replicas;
 
+import dev.coracle.node.text.LogText;
 import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.internal.application.ApplicationCodeInvoker;
@@ -294,7 +295,7 @@ public final class ReplicaLifecycleManager {
     /** Records and logs why the replica cannot start. */
     private void refuse(String reason, @Nullable Throwable cause) {
         state = state.withProblem(reason);
-        new MemberLogger(name).error("its replica failed to start: {}", reason, cause);
+        new MemberLogger(name).error("its replica failed to start: {}", LogText.oneLine(reason), cause == null ? null : LogText.loggable(cause));
     }
 
     /**

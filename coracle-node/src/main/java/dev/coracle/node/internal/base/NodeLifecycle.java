@@ -1,5 +1,6 @@
 package dev.coracle.node.internal.base;
 
+import dev.coracle.node.text.LogText;
 import dev.coracle.node.Failure;
 import dev.coracle.node.StorageException;
 import java.util.concurrent.atomic.AtomicReference;
@@ -84,9 +85,9 @@ public final class NodeLifecycle {
         stopped = true;
         try {
             if (first) {
-                LOGGER.error("{} stops", name, cause);
+                LOGGER.error("{} stops", name, LogText.loggable(cause));
             } else if (alreadyClosed) {
-                LOGGER.warn("{}: failure after the node was closed", name, cause);
+                LOGGER.warn("{}: failure after the node was closed", name, LogText.loggable(cause));
             }
             notifyListener();
         } catch (OutOfMemoryError e) {

@@ -1,5 +1,6 @@
 package dev.coracle.store.internal.client;
 
+import dev.coracle.node.text.LogText;
 import java.util.LinkedList;
 import java.util.Queue;
 import java.util.concurrent.Executor;
@@ -57,7 +58,7 @@ final class WatchListenerExecutor implements Executor {
 
     private static void failed(Throwable thrown) {
         try {
-            LOG.error("a step of a watch has failed", thrown);
+            LOG.error("a step of a watch has failed", LogText.loggable(thrown));
         } catch (OutOfMemoryError unreported) {
             // Ignore the logging failure, so that the other watches keep running.
         }

@@ -1,5 +1,6 @@
 package dev.coracle.store.internal.client;
 
+import dev.coracle.node.text.LogText;
 import dev.coracle.store.Event;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.Op;
@@ -195,7 +196,7 @@ public final class WatchManager {
             if (failure == null) {
                 ended.complete(this);
             } else if (ended.completeExceptionally(new CompletionException(failure))) {
-                LOG.warn("the watch of {} has ended", LockAndMapKeyNaming.quote(span.key()), failure);
+                LOG.warn("the watch of {} has ended", LockAndMapKeyNaming.quote(span.key()), LogText.loggable(failure));
             }
         }
 

@@ -1,5 +1,6 @@
 package dev.coracle.store.internal.lock;
 
+import dev.coracle.node.text.LogText;
 import com.google.protobuf.ByteString;
 import dev.coracle.store.Election;
 import dev.coracle.store.Event;
@@ -88,7 +89,7 @@ final class QueueBasedLeaderElection implements Election {
             if (hold.isValid() || hold.release()) {
                 throw e;
             }
-            LOG.warn("a task has failed after the loss of its {}", hold, e);
+            LOG.warn("a task has failed after the loss of its {}", hold, LogText.loggable(e));
         } finally {
             held = hold.release();
         }
