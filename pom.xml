@@ -23,27 +23,27 @@
   </scm>
 
   <modules>
-    <module>coracle-test-support</module>
-    <module>coracle-core</module>
-    <module>coracle-codec</module>
-    <module>coracle-node</module>
-    <module>coracle-contracts</module>
-    <module>coracle-sim</module>
-    <module>coracle-wal</module>
-    <module>coracle-transport-grpc</module>
-    <module>coracle-transport-http</module>
-    <module>coracle-framework</module>
-    <module>coracle-store</module>
-    <module>coracle-etcd</module>
-    <module>coracle-testkit</module>
-    <module>coracle-rocksdb</module>
-    <module>coracle-entities</module>
-    <module>coracle-junit</module>
-    <module>coracle-jackson</module>
-    <module>coracle-metrics</module>
-    <module>coracle-spring-boot-starter</module>
-    <module>coracle-commands</module>
-    <module>coracle-bom</module>
+    <module>verification/coracle-test-support</module>
+    <module>engine/coracle-core</module>
+    <module>engine/coracle-codec</module>
+    <module>engine/coracle-node</module>
+    <module>testing/coracle-contracts</module>
+    <module>testing/coracle-sim</module>
+    <module>engine/coracle-wal</module>
+    <module>engine/coracle-transport-grpc</module>
+    <module>engine/coracle-transport-http</module>
+    <module>libraries/coracle-framework</module>
+    <module>libraries/coracle-store</module>
+    <module>libraries/coracle-etcd</module>
+    <module>testing/coracle-testkit</module>
+    <module>libraries/coracle-rocksdb</module>
+    <module>libraries/coracle-entities</module>
+    <module>testing/coracle-junit</module>
+    <module>libraries/coracle-jackson</module>
+    <module>libraries/coracle-metrics</module>
+    <module>libraries/coracle-spring-boot-starter</module>
+    <module>libraries/coracle-commands</module>
+    <module>libraries/coracle-bom</module>
   </modules>
 
   <properties>
@@ -451,9 +451,9 @@
       <id>programs</id>
       <activation><property><name>!libraries</name></property></activation>
       <modules>
-        <module>coracle-server</module>
-        <module>coracle-examples</module>
-        <module>coracle-benchmarks</module>
+        <module>programs/coracle-server</module>
+        <module>programs/coracle-examples</module>
+        <module>programs/coracle-benchmarks</module>
         <module>coracle-cli</module>
       </modules>
     </profile>
@@ -485,9 +485,9 @@
     <profile>
       <id>race</id>
       <modules>
-        <module>coracle-race</module>
-        <module>coracle-race-jraft</module>
-        <module>coracle-race-spring</module>
+        <module>verification/coracle-race</module>
+        <module>verification/coracle-race-jraft</module>
+        <module>verification/coracle-race-spring</module>
       </modules>
     </profile>
 

@@ -18,7 +18,7 @@ build_release() (
     # The folder appears atomically, because the background job and a step may both be building it.
     copy=$(mktemp -d "$release_folder.XXXXXX")
     mkdir "$copy/api" && cp -r coracle-cli/target/{coracle-cli.jar,lib} "$copy" &&
-        rm -r coracle-{benchmarks,cli,examples,server,test-support} &&
-        find coracle-*/target -maxdepth 1 -name '*.jar' ! -name '*-tests.jar' -exec cp {} "$copy/api" \; &&
+        rm -rf coracle-{benchmarks,cli,examples,server,test-support} programs verification &&
+        find . -regex '.*/target/[^/]*\.jar' ! -name '*-tests.jar' -exec cp {} "$copy/api" \; &&
         { mv -T "$copy" "$release_folder" || rm -r "$copy"; }
 )

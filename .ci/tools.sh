@@ -85,7 +85,7 @@ build_peers() {
     ((!for_commit)) || return 0
     has protoc || try_to_install protobuf-compiler
     if has protoc cargo; then
-        (cd coracle-server/src/test/rust/raftify-memstore && PATH=$PATH:~/.cargo/bin timeout 2400 nice -n 10 cargo build --quiet --locked)
+        (cd programs/coracle-server/src/test/rust/raftify-memstore && PATH=$PATH:~/.cargo/bin timeout 2400 nice -n 10 cargo build --quiet --locked)
     else
         echo ".ci/run: SKIPPED: mixed clusters with Rust, which need protobuf-compiler and cargo"
     fi

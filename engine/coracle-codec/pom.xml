@@ -5,6 +5,7 @@
     <groupId>dev.coracle</groupId>
     <artifactId>coracle-parent</artifactId>
     <version>${revision}</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>coracle-codec</artifactId>
   <name>Coracle codec</name>

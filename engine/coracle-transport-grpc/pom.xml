@@ -5,6 +5,7 @@
     <groupId>dev.coracle</groupId>
     <artifactId>coracle-parent</artifactId>
     <version>${revision}</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>coracle-transport-grpc</artifactId>
   <name>Coracle transport over gRPC</name>

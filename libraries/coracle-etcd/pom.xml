@@ -5,6 +5,7 @@
     <groupId>dev.coracle</groupId>
     <artifactId>coracle-parent</artifactId>
     <version>${revision}</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>coracle-etcd</artifactId>
   <name>Coracle store over etcd's API</name>

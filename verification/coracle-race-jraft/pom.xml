@@ -5,6 +5,7 @@
     <groupId>dev.coracle</groupId>
     <artifactId>coracle-parent</artifactId>
     <version>${revision}</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>coracle-race-jraft</artifactId>
   <name>Coracle race: SOFAJRaft</name>

@@ -5,6 +5,7 @@
     <groupId>dev.coracle</groupId>
     <artifactId>coracle-parent</artifactId>
     <version>${revision}</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>coracle-race-spring</artifactId>
   <name>Coracle race: Spring Boot</name>

@@ -65,7 +65,8 @@ public final class Main {
                 && System.getProperty("sun.net.inetaddr.ttl") == null) {
             Security.setProperty("networkaddress.cache.ttl", "2");
         }
-        // Failed lookups are kept for 10 s. The JDK's own security file sets that, and so overrides the system property.
+        // Failed lookups are kept for 10 s. The JDK's own security file sets that, and so overrides the system
+        // property.
         String negativeTtl = Security.getProperty("networkaddress.cache.negative.ttl");
         if (negativeTtl == null || negativeTtl.equals("10")) {
             Security.setProperty(

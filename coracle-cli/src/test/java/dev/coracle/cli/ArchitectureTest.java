@@ -12,7 +12,6 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
 import dev.coracle.node.RaftNode;
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -161,8 +160,12 @@ class ArchitectureTest {
     private static Map<String, List<String>> mainDependencies() throws Exception {
         XPath xpath = XPathFactory.newInstance().newXPath();
         Map<String, List<String>> modules = new HashMap<>();
-        try (DirectoryStream<Path> directories = Files.newDirectoryStream(PROJECT, "coracle-*")) {
-            for (Path directory : directories) {
+        try (Stream<Path> directories = Files.find(
+                PROJECT,
+                2,
+                (path, attributes) -> path.getFileName().toString().startsWith("coracle-")
+                        && Files.exists(path.resolve("pom.xml")))) {
+            for (Path directory : directories.toList()) {
                 Document pom = DocumentBuilderFactory.newInstance()
                         .newDocumentBuilder()
                         .parse(directory.resolve("pom.xml").toFile());

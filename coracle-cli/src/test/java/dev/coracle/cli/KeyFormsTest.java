@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 @Timeout(120)
 @Tag("jdk")
 class KeyFormsTest {
-    private static final Path FIXTURES = Path.of("../coracle-framework/src/test/resources/tls");
+    private static final Path FIXTURES = Path.of("../libraries/coracle-framework/src/test/resources/tls");
 
     @TempDir
     private Path directory;

@@ -3,7 +3,6 @@ package dev.coracle.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -47,15 +46,14 @@ class TroubleshootingGuideTest {
     /** The string literals of the modules that members run. Those that are only split over lines are joined. */
     private static String literals() throws IOException {
         StringBuilder literals = new StringBuilder();
-        try (DirectoryStream<Path> modules = Files.newDirectoryStream(
-                ROOT, "coracle-{node,wal,transport-grpc,framework,store,entities,entities,commands,server}")) {
-            for (Path module : modules) {
-                try (Stream<Path> files = Files.walk(module.resolve("src/main/java"))) {
-                    for (Path file : files.filter(Files::isRegularFile).toList()) {
-                        LITERAL.matcher(SEAM.matcher(Files.readString(file)).replaceAll(""))
-                                .results()
-                                .forEach(literal -> literals.append(literal.group()));
-                    }
+        for (String folder : List.of("engine", "libraries", "programs/coracle-server")) {
+            try (Stream<Path> files = Files.walk(ROOT.resolve(folder))) {
+                for (Path file : files.filter(Files::isRegularFile)
+                        .filter(path -> path.toString().replace('\\', '/').contains("/src/main/java/"))
+                        .toList()) {
+                    LITERAL.matcher(SEAM.matcher(Files.readString(file)).replaceAll(""))
+                            .results()
+                            .forEach(literal -> literals.append(literal.group()));
                 }
             }
         }

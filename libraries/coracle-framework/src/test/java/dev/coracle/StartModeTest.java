@@ -1,13 +1,13 @@
 package dev.coracle;
 
-import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.membership.ReserveMemberIdTask;
-import dev.coracle.internal.request.LeaderTaskCodec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.codec.Dialect;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.membership.ReserveMemberIdTask;
+import dev.coracle.internal.request.LeaderTaskCodec;
+import dev.coracle.internal.rpc.CallKind;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -40,7 +40,8 @@ class StartModeTest {
     }
 
     private Raft<String, Long, Journal> start(Consumer<RaftBuilder<String, Long, Journal>> mode) throws Exception {
-        return cluster.start("a", builder -> mode.accept(builder.raftAddress(listen).advertiseAddress(ADVERTISED)));
+        return cluster.start(
+                "a", builder -> mode.accept(builder.raftAddress(listen).advertiseAddress(ADVERTISED)));
     }
 
     @Test
@@ -99,7 +100,8 @@ class StartModeTest {
         try (Caller caller = World.real().networks().caller(null)) {
             byte[] request = LeaderTaskCodec.request(
                     new ReserveMemberIdTask("default", "127.0.0.1:9", 7), true, Cluster.PATIENCE.toNanos());
-            byte[] reply = caller.call(listen, CallKind.JOIN_TICKET.number(), request, Cluster.PATIENCE).join();
+            byte[] reply = caller.call(listen, CallKind.JOIN_TICKET.number(), request, Cluster.PATIENCE)
+                    .join();
             assertThat(LeaderTaskCodec.readFailure(new ByteReader(reply))).isNull();
         }
     }
@@ -107,6 +109,9 @@ class StartModeTest {
     @Test
     void aLoneFounderOnLoopbackAcceptsJoins() throws Exception {
         cluster.start("a", builder -> builder.raftAddress(listen).members(List.of(Member.voter(1, listen))));
-        assertThat(cluster.start("b", builder -> builder.join(listen)).propose("one").join()).isEqualTo(1);
+        assertThat(cluster.start("b", builder -> builder.join(listen))
+                        .propose("one")
+                        .join())
+                .isEqualTo(1);
     }
 }

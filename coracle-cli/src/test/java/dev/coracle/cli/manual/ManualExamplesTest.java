@@ -93,7 +93,7 @@ class ManualExamplesTest {
 
     @Test
     void theInstallPageNamesTheRocksDbVersionOfTheBuild() throws IOException {
-        String pom = Files.readString(Page.ROOT.resolve("coracle-rocksdb/pom.xml"));
+        String pom = Files.readString(Page.ROOT.resolve("libraries/coracle-rocksdb/pom.xml"));
         String version =
                 Page.matches(Pattern.compile("<rocksdb.version>(.*?)<"), pom).get(0);
 

@@ -20,9 +20,9 @@ import org.junit.jupiter.api.Test;
 
 /** Keeps {@code etcd-tests.md} true, the map from the tests of etcd's raft and raft-rs to those here. */
 class CoreTestsMapTest {
-    private static final Path ROOT = Path.of(System.getProperty("coracle.root", ".."));
-    private static final Path SHARED = Path.of(System.getProperty("coracle.shared", "../../shared"));
-    private static final String MAP = "coracle-core/src/test/resources/dev/coracle/raft/etcd-tests.md";
+    private static final Path ROOT = Path.of(System.getProperty("coracle.root", "../.."));
+    private static final Path SHARED = Path.of(System.getProperty("coracle.shared", "../../../shared"));
+    private static final String MAP = "engine/coracle-core/src/test/resources/dev/coracle/raft/etcd-tests.md";
     private static final Pattern QUOTED = Pattern.compile("`([^`]+)`");
     private static final Pattern COUNT = Pattern.compile("\\((\\d+)\\)");
     private static final List<String> PACKAGES = List.of("", "quorum.", "tracker.", "confchange.");
@@ -106,7 +106,7 @@ class CoreTestsMapTest {
     private static boolean exists(String reference) throws IOException, ClassNotFoundException {
         if (reference.startsWith("scripts/")) {
             return Files.isRegularFile(
-                    ROOT.resolve("coracle-sim/src/test/resources").resolve(reference));
+                    ROOT.resolve("testing/coracle-sim/src/test/resources").resolve(reference));
         }
         if (reference.endsWith(".txt")) {
             // Without the scripts at hand there is only the name to go by.
@@ -138,7 +138,8 @@ class CoreTestsMapTest {
     /** Other modules are not on this one's class path: their sources tell. */
     private static boolean isTestElsewhere(String module, String reference) throws IOException {
         String[] parts = reference.split("\\.");
-        try (Stream<Path> files = Files.walk(ROOT.resolve(module).resolve("src/test/java"))) {
+        try (Stream<Path> files =
+                Files.walk(ROOT.resolve("testing").resolve(module).resolve("src/test/java"))) {
             List<Path> found =
                     files.filter(file -> file.endsWith(parts[0] + ".java")).toList();
             return found.size() == 1

@@ -119,7 +119,7 @@ public final class RandomCluster {
             String text = broken instanceof AssertionError ? broken.getMessage() : broken.toString();
             throw new AssertionError(
                     "seed " + seed + ", step " + step + ": " + text
-                            + "\nmvn -B -ntp -q -pl coracle-core -am test -Dtest=RandomClusterTest -Dcoracle.trace=true"
+                            + "\nmvn -B -ntp -q -pl engine/coracle-core -am test -Dtest=RandomClusterTest -Dcoracle.trace=true"
                             + " -Dcoracle.seed=" + seed,
                     broken);
         }

@@ -133,7 +133,10 @@ final class RandomClusterDisk implements Storage {
             }
         }
         if (snapshot != null && snapshot.index() > before) {
-            copy.createSnapshot(snapshot.index(), snapshot.metadata().confState(), snapshot.hasData() ? snapshot.data() : Bytes.EMPTY);
+            copy.createSnapshot(
+                    snapshot.index(),
+                    snapshot.metadata().confState(),
+                    snapshot.hasData() ? snapshot.data() : Bytes.EMPTY);
         }
         return copy;
     }

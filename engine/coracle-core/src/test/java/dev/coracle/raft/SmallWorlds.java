@@ -36,7 +36,7 @@ public final class SmallWorlds {
 
     /** How to search a world by hand. */
     static String command(String world) {
-        return "mvn -Plong -pl coracle-core -am test -Dtest=SmallWorldLongTest -Dcoracle.small.worlds=" + world;
+        return "mvn -Plong -pl engine/coracle-core -am test -Dtest=SmallWorldLongTest -Dcoracle.small.worlds=" + world;
     }
 
     private static Map<String, SmallWorld> worlds() {

@@ -57,7 +57,8 @@ public final class JacksonCodec<T> implements Codec.Plain<T>, Codec.LenientForRe
     private JacksonCodec(ObjectMapper mapper, JavaType type) {
         this.type = type;
         writer = mapper.writerFor(type);
-        reader = StableOrderDeserializer.addedTo(mapper).readerFor(type)
+        reader = StableOrderDeserializer.addedTo(mapper)
+                .readerFor(type)
                 .with(
                         DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES,
                         DeserializationFeature.FAIL_ON_TRAILING_TOKENS);

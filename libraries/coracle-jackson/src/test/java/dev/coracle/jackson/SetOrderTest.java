@@ -95,7 +95,8 @@ class SetOrderTest {
             HashMap<String, Integer> map = new LinkedHashMap<>();
             values(count, i -> "item" + i * 37).forEach(key -> map.put(key, 1));
             TypeReference<HashMap<String, Integer>> type = new TypeReference<>() {};
-            assertThat(roundTrip(JSON, type, map)).containsExactlyEntriesOf(JSON.readValue(JSON.writeValueAsBytes(map), type));
+            assertThat(roundTrip(JSON, type, map))
+                    .containsExactlyEntriesOf(JSON.readValue(JSON.writeValueAsBytes(map), type));
         }
     }
 

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 /** When the alerts begin and end. {@link PlacedHostsTest} tries each of them on real scrapes. */
 class AlertRulesTest {
-    static final Path RULES = Path.of("../deploy/prometheus-alerts.yaml");
+    static final Path RULES = Path.of("../../deploy/prometheus-alerts.yaml");
     private static final Path TESTS = Path.of("src/test/resources/prometheus-alerts-test.yaml");
 
     @Test

@@ -82,7 +82,7 @@ class MetricsReferenceTest {
 
     /** The text before the section on hosts, and that section. The starter's tests check the section on RocksDB. */
     private static String[] page() throws IOException {
-        return Files.readString(Path.of("../docs/reference/metrics.md")).split("## (Hosts|RocksDB)", 3);
+        return Files.readString(Path.of("../../docs/reference/metrics.md")).split("## (Hosts|RocksDB)", 3);
     }
 
     private static List<String> registered(String scrape) {

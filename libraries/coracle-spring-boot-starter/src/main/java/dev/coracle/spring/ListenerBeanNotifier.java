@@ -1,13 +1,13 @@
 package dev.coracle.spring;
 
-import java.util.Objects;
-import dev.coracle.node.text.LogText;
 import dev.coracle.RaftListener;
+import dev.coracle.node.text.LogText;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -86,7 +86,9 @@ final class ListenerBeanNotifier implements SmartInitializingSingleton, Disposab
                 method.invoke(listener, arguments);
             } catch (InvocationTargetException e) {
                 LoggerFactory.getLogger(ListenerBeanNotifier.class)
-                        .error("a listener threw; the member continues", LogText.loggable(Objects.requireNonNullElse(e.getCause(), e)));
+                        .error(
+                                "a listener threw; the member continues",
+                                LogText.loggable(Objects.requireNonNullElse(e.getCause(), e)));
             }
         }
         return null;

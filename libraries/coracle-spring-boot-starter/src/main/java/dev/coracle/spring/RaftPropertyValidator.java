@@ -137,9 +137,7 @@ final class RaftPropertyValidator {
     }
 
     private static List<Critical> critical(RaftProperties given) {
-        boolean hasPeers = given.founders() != null
-                || given.members() != null
-                || given.join() != null;
+        boolean hasPeers = given.founders() != null || given.members() != null || given.join() != null;
         return List.of(
                 new Critical("join", hasPeers, "join.*|peeraddr"),
                 new Critical("members", hasPeers, ""),

@@ -22,7 +22,8 @@ final class RemovedPropertyDetector {
     static void check(Environment environment) {
         UPGRADE_STEPS.forEach((name, step) -> {
             Binder binder = Binder.get(environment);
-            if (!binder.bind(name, String.class).orElse("").isBlank() || binder.bind(name + "[0]", String.class).isBound()) {
+            if (!binder.bind(name, String.class).orElse("").isBlank()
+                    || binder.bind(name + "[0]", String.class).isBound()) {
                 throw new IllegalArgumentException(name + ": is no longer a setting of Coracle. " + step);
             }
         });

@@ -46,7 +46,8 @@ class ProductionGuideLongTest {
     private static final Path ROOT = Path.of(System.getProperty("coracle.root")).toAbsolutePath();
 
     /** A file that {@code coracle tls init} has written. */
-    private static final Path TLS_FILE = ROOT.resolve("coracle-framework/src/test/resources/tls/shared-new.pem");
+    private static final Path TLS_FILE =
+            ROOT.resolve("libraries/coracle-framework/src/test/resources/tls/shared-new.pem");
 
     private static final int COUNTERS = 16;
     private static final String STARTED = "the application has started";

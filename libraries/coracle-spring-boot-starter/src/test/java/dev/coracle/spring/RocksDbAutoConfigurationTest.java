@@ -21,7 +21,7 @@ class RocksDbAutoConfigurationTest {
 
     @Test
     void thePropertiesTakeEffectAndTheManualListsTheMeters() throws Exception {
-        String manual = Files.readString(Path.of("../docs/reference/metrics.md"));
+        String manual = Files.readString(Path.of("../../docs/reference/metrics.md"));
         long before = RocksDbResources.memoryBytes();
         try (Warnings warnings = new Warnings()) {
             application

@@ -354,7 +354,7 @@ class UnusedSettingsTest {
     @Tag("slow")
     @CsvSource({"MEMBER", "TYPES_ON_HOST"})
     void theTlsFileSecuresThePort(Shape shape) {
-        Path file = Path.of("../coracle-framework/src/test/resources/tls/shared-old.pem");
+        Path file = Path.of("../../libraries/coracle-framework/src/test/resources/tls/shared-old.pem");
         String address = Ports.address();
         var application =
                 shape.application().withPropertyValues("coracle.tls-file=" + file, "coracle.raft-address=" + address);

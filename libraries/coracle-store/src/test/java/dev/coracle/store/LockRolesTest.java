@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Who may free a lock, at a member that checks the roles of certificates. */
 @Timeout(120)
 class LockRolesTest {
-    private static final Path FIXTURES = Path.of("../coracle-framework/src/test/resources/tls");
+    private static final Path FIXTURES = Path.of("../../libraries/coracle-framework/src/test/resources/tls");
 
     @TempDir
     private Path directory;

@@ -83,7 +83,7 @@ class PostgresImportTest {
     }
 
     private void runCommandOfGuide(String databaseUrl) throws Exception {
-        String guide = Files.readString(Path.of("../docs/guide/entities-export.md"));
+        String guide = Files.readString(Path.of("../../docs/guide/entities-export.md"));
         int start = guide.indexOf("    PGCLIENTENCODING=");
         ProcessBuilder shell = new ProcessBuilder("sh", "-c", guide.substring(start, guide.indexOf("\n\n", start)))
                 .directory(folder.toFile())

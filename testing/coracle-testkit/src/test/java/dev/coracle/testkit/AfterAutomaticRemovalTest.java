@@ -1,7 +1,7 @@
 package dev.coracle.testkit;
 
-import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.coracle.ClusterClient;
@@ -256,7 +256,8 @@ class AfterAutomaticRemovalTest {
             IntStream.range(0, 3).forEach(world::kill);
             start(0, 1, 2);
             await(() -> failures.size() == 3);
-            assertThat(failures.values()).allMatch(failure -> failure.getMessage().contains("ignoreCluster"));
+            assertThat(failures.values())
+                    .allMatch(failure -> failure.getMessage().contains("ignoreCluster"));
         }
 
         @Test
@@ -298,7 +299,9 @@ class AfterAutomaticRemovalTest {
             awaitVoters(0, 1, 2);
             ByteArrayOutputStream backup = new ByteArrayOutputStream();
             backUp(backup, world.boot(world.host(3)).world());
-            restore(new ByteArrayInputStream(backup.toByteArray()), world.boot(world.host(7)).world());
+            restore(
+                    new ByteArrayInputStream(backup.toByteArray()),
+                    world.boot(world.host(7)).world());
             world.kill(7);
             world.isolate(7);
             start(7);
@@ -318,7 +321,8 @@ class AfterAutomaticRemovalTest {
                 SimProcess process = world.boot(world.addOutsider(named.founders[0]));
                 Duration begin = world.time();
                 machines.clear();
-                process.start(() -> assertThatCode(() -> machines.put(0, launch(named.founders[0], named, process.world())))
+                process.start(() -> assertThatCode(
+                                () -> machines.put(0, launch(named.founders[0], named, process.world())))
                         .doesNotThrowAnyException());
                 await(() -> machines.containsKey(0));
                 assertThat(world.time().minus(begin).toSeconds()).isEqualTo(removesLost ? 15 : 5);

@@ -163,7 +163,7 @@ class LotteryTest {
         // Skip the guide's first example, which belongs to another module.
         guide = guide.subList(guide.indexOf("## Clusters under faults"), guide.size());
         List<String> source = Files.readAllLines(
-                        root.resolve("coracle-testkit/src/test/java/dev/coracle/testkit/LotteryTest.java"))
+                        root.resolve("testing/coracle-testkit/src/test/java/dev/coracle/testkit/LotteryTest.java"))
                 .stream()
                 .map(line -> line.strip().replace("static final class", "final class"))
                 .toList();

@@ -35,6 +35,7 @@ class LogTextTest {
         };
 
         assertThat(LogText.loggable(first)).hasMessageContaining("first");
-        assertThat(LogText.loggable(unprintable)).hasMessage(unprintable.getClass().getName());
+        assertThat(LogText.loggable(unprintable))
+                .hasMessage(unprintable.getClass().getName());
     }
 }

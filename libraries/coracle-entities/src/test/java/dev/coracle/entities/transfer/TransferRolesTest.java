@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Exports and imports on a host that checks the roles of certificates. */
 @Tag("slow")
 class TransferRolesTest {
-    private static final Path FIXTURES = Path.of("../coracle-framework/src/test/resources/tls");
+    private static final Path FIXTURES = Path.of("../../libraries/coracle-framework/src/test/resources/tls");
     private static final String ROLE = "coracle:administrator";
 
     @TempDir

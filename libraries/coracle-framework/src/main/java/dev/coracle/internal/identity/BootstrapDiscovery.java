@@ -1,7 +1,5 @@
 package dev.coracle.internal.identity;
 
-import dev.coracle.node.transport.HostPort;
-import java.time.Duration;
 import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.Network;
@@ -20,7 +18,9 @@ import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.world.BlockingWaitUtils;
 import dev.coracle.node.MemorySnapshotStore;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.transport.HostPort;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -152,7 +152,8 @@ public final class BootstrapDiscovery implements AutoCloseable {
         laterPods = laterPods(settings.seedAddresses());
         // The names of removed machines may have stopped resolving, so the remaining members call them late.
         boolean mayResolveLate = settings.removeLostAfter != null
-                && settings.seedAddresses().stream().anyMatch(address -> HostPort.parse(address, "address").isDnsName());
+                && settings.seedAddresses().stream()
+                        .anyMatch(address -> HostPort.parse(address, "address").isDnsName());
         quietPeriod = settings.requestTimeout.plus(mayResolveLate ? NEGATIVE_DNS_CACHE : Duration.ZERO);
         former = settings.removeLostAfter == null ? null : directory.formerMember();
         loggedNanos = world.clock().nanoTime() - MAX_LOG_INTERVAL_NANOS;
@@ -232,8 +233,8 @@ public final class BootstrapDiscovery implements AutoCloseable {
                 await(pause);
             }
             promises = port.promises();
-            boolean decisive = !emptyFounders.isEmpty()
-                    && world.clock().nanoTime() - emptySinceNanos >= quietPeriod.toNanos();
+            boolean decisive =
+                    !emptyFounders.isEmpty() && world.clock().nanoTime() - emptySinceNanos >= quietPeriod.toNanos();
             Outcome outcome = judge(ask(decisive), decisive);
             if (outcome != null) {
                 return outcome;

@@ -66,11 +66,22 @@ sealed interface BootstrapProbeResult {
      * @param hasLeader whether the member knows a leader; false if its version does not send it
      */
     record InCluster(
-            Configuration configuration, long clusterId, List<String> peers, List<Founder> founders, List<Long> removed, long uptimeMillis, boolean hasLeader)
+            Configuration configuration,
+            long clusterId,
+            List<String> peers,
+            List<Founder> founders,
+            List<Long> removed,
+            long uptimeMillis,
+            boolean hasLeader)
             implements BootstrapProbeResult {
         private static final int MAX_REMOVED = 1024;
 
-        static InCluster of(ClusterIdentityFile file, List<String> configuredAddresses, Collection<Long> removed, long uptimeMillis, boolean hasLeader) {
+        static InCluster of(
+                ClusterIdentityFile file,
+                List<String> configuredAddresses,
+                Collection<Long> removed,
+                long uptimeMillis,
+                boolean hasLeader) {
             List<Founder> founders = new ArrayList<>();
             if (file.knowsAllFounders()) {
                 for (Member first : file.firstMembers()) {
@@ -86,7 +97,9 @@ sealed interface BootstrapProbeResult {
                     founders,
                     removed.stream()
                             .skip(Math.max(0, removed.size() - MAX_REMOVED))
-                            .toList(), uptimeMillis, hasLeader);
+                            .toList(),
+                    uptimeMillis,
+                    hasLeader);
         }
 
         byte[] encode() {
@@ -139,7 +152,8 @@ sealed interface BootstrapProbeResult {
         }
         List<Long> removed = in.hasMore() ? in.ids("removed") : List.of();
         return in.hasMore()
-                ? new InCluster(configuration, clusterId, peers, founders, removed, in.int64("uptime"), in.bool("hasLeader"))
+                ? new InCluster(
+                        configuration, clusterId, peers, founders, removed, in.int64("uptime"), in.bool("hasLeader"))
                 : new InCluster(configuration, clusterId, peers, founders, removed, 0, false);
     }
 

@@ -1,8 +1,5 @@
 package dev.coracle.internal.identity;
 
-import dev.coracle.internal.identity.BootstrapProbeResult.InCluster;
-import java.util.HashSet;
-import java.util.Set;
 import dev.coracle.Member;
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
@@ -13,14 +10,17 @@ import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.identity.BootstrapProbeResult.InCluster;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.node.Clock;
 import dev.coracle.node.StorageException;
 import dev.coracle.transport.grpc.Handshake;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -151,12 +151,12 @@ public final class DuplicateClusterDetector {
         } else if (suspected && file.firstMembers().size() == 1 && alwaysAlone.getAsBoolean()) {
             stop(caller);
         } else if (!warnings.containsKey(caller.clusterId()) && warnings.size() < MAX_CLUSTERS) {
-            String warning =
-                    describe(caller) + "If this cluster began with an emptied data directory, it is a second cluster, whose writes"
-                            + " the first one never sees: let its members join the first one with empty directories. If it"
-                            + " replaces the other cluster, stop " + MemberIds.nameOf(caller.node())
-                            + " there. If only the address was reused, remove " + MemberIds.nameOf(caller.receiver())
-                            + " there, and drop this address from its members' founders and join";
+            String warning = describe(caller)
+                    + "If this cluster began with an emptied data directory, it is a second cluster, whose writes"
+                    + " the first one never sees: let its members join the first one with empty directories. If it"
+                    + " replaces the other cluster, stop " + MemberIds.nameOf(caller.node())
+                    + " there. If only the address was reused, remove " + MemberIds.nameOf(caller.receiver())
+                    + " there, and drop this address from its members' founders and join";
             warnings.put(caller.clusterId(), warning);
             LOG.error("{}", warning);
         }
@@ -176,7 +176,8 @@ public final class DuplicateClusterDetector {
                 directory.setFounder(false);
             }
         } catch (StorageException e) {
-            LOG.debug("the next call of the ignored cluster tries again to record {}", settings.name("ignoreCluster"), e);
+            LOG.debug(
+                    "the next call of the ignored cluster tries again to record {}", settings.name("ignoreCluster"), e);
         }
     }
 
@@ -205,7 +206,8 @@ public final class DuplicateClusterDetector {
         ClusterIdentityFile file = directory.member();
         boolean knowsFounder = file.firstMembers().stream()
                 .map(Member::address)
-                .anyMatch(address -> other.peers().contains(address) || other.configuration().addresses().contains(address));
+                .anyMatch(address -> other.peers().contains(address)
+                        || other.configuration().addresses().contains(address));
         // The cluster ID has the first founder's time, which may differ from this machine's.
         long ageMillis = isFirstStart
                 ? TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - startNanos)
@@ -236,7 +238,8 @@ public final class DuplicateClusterDetector {
      */
     private boolean mayMeanThisMember(Handshake caller, ClusterIdentityFile file) {
         return caller.receiver() == file.id()
-                || (directory.isFounder() && file.firstMembers().size() == 1
+                || (directory.isFounder()
+                        && file.firstMembers().size() == 1
                         && (ClusterIds.isRestored(caller.clusterId())
                                 || settings.seedAddresses().contains(caller.address())));
     }

@@ -1,8 +1,5 @@
 package dev.coracle.internal.identity;
 
-import java.util.concurrent.TimeUnit;
-import dev.coracle.node.Clock;
-import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.MemberIds;
@@ -10,6 +7,7 @@ import dev.coracle.internal.base.ProtocolErrorPhrase;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.rpc.CallKind;
@@ -18,6 +16,7 @@ import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.internal.tls.CertificateRoles;
+import dev.coracle.node.Clock;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.text.Phrase;
 import dev.coracle.raft.RawNode;
@@ -27,6 +26,7 @@ import dev.coracle.transport.grpc.Connection;
 import dev.coracle.transport.grpc.Handshake;
 import dev.coracle.transport.grpc.RefusalCode;
 import dev.coracle.transport.grpc.Verdict;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /** Decides which nodes and clients may connect to this member and call it. */

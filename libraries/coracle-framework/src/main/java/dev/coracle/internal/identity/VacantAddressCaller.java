@@ -1,6 +1,5 @@
 package dev.coracle.internal.identity;
 
-import java.util.concurrent.CopyOnWriteArrayList;
 import dev.coracle.World;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.ClusterIds;
@@ -14,12 +13,11 @@ import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.raft.RawNode;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.LongPredicate;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps removed machines from creating a second cluster. A process with an empty directory learns of an existing
@@ -127,7 +125,8 @@ public final class VacantAddressCaller implements AutoCloseable {
     }
 
     private long peerInOtherCluster(String address, InCluster other, long unusedId) {
-        if (addresses.size() + other.founders().size() <= settings.seedAddresses().size() + MAX_FOREIGN_FOUNDERS) {
+        if (addresses.size() + other.founders().size()
+                <= settings.seedAddresses().size() + MAX_FOREIGN_FOUNDERS) {
             other.founders().forEach(founder -> addresses.addIfAbsent(founder.address()));
         }
         boolean isFirst = other.peers().size() <= 1 || other.peers().get(0).equals(address);
@@ -155,7 +154,9 @@ public final class VacantAddressCaller implements AutoCloseable {
     public synchronized void onRefused(long peer) {
         if (!closed
                 && !isRemoved.test(peer)
-                && connections.entrySet().removeIf(open -> open.getValue() == peer && emptyProbes.containsKey(open.getKey()))) {
+                && connections
+                        .entrySet()
+                        .removeIf(open -> open.getValue() == peer && emptyProbes.containsKey(open.getKey()))) {
             network.transport().removePeer(peer);
         }
     }

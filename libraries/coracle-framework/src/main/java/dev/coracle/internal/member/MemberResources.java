@@ -1,6 +1,5 @@
 package dev.coracle.internal.member;
 
-import dev.coracle.node.text.LogText;
 import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.internal.base.MemberIds;
@@ -13,6 +12,7 @@ import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.world.BlockingWaitUtils;
 import dev.coracle.node.Clock;
+import dev.coracle.node.text.LogText;
 import dev.coracle.raft.RawNode;
 import java.util.List;
 

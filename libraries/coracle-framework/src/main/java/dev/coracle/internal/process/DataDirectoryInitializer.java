@@ -13,7 +13,6 @@ import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.identity.DuplicateClusterDetector;
 import dev.coracle.internal.identity.RemovedMemberStartupCheck.Answer;
-import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RemoteMemberIdentity;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.version.DataDirectoryDowngradeGuard;

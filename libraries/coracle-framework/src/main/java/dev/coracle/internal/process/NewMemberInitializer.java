@@ -6,7 +6,6 @@ import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
-import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.ClusterIds;
@@ -14,7 +13,6 @@ import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.identity.BootstrapDiscovery;
 import dev.coracle.internal.membership.JoinClusterResponse;
 import dev.coracle.internal.raftify.RaftifyJoinClusterResponse;
-import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.node.StorageException;
@@ -26,8 +24,6 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Determines the cluster and the member ID for an empty data directory, by bootstrapping a cluster or joining one

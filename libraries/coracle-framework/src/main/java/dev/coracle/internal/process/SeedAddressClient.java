@@ -1,11 +1,11 @@
 package dev.coracle.internal.process;
 
-import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.Caller;
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.identity.RemovedMemberStartupCheck;
 import dev.coracle.internal.identity.RemovedMemberStartupCheck.Answer;

@@ -1,8 +1,8 @@
 package dev.coracle.internal.world;
 
-import dev.coracle.node.text.LogText;
 import dev.coracle.World;
 import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.node.text.LogText;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;

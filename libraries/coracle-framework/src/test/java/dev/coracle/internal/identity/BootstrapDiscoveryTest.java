@@ -176,7 +176,8 @@ class BootstrapDiscoveryTest {
         String older =
                 "02000000016e0000000100000003623a31000000000000004d0000000000000000" + "000000010000000000000004";
         assertThat(BootstrapProbeResult.decode(HexFormat.of().parseHex(older)))
-                .isEqualTo(new BootstrapProbeResult.InCluster(given, CLUSTER, List.of(), List.of(), List.of(4L), 0, false));
+                .isEqualTo(new BootstrapProbeResult.InCluster(
+                        given, CLUSTER, List.of(), List.of(), List.of(4L), 0, false));
 
         String reply = older + "0000000000000009" + "01";
         var member = new BootstrapProbeResult.InCluster(given, CLUSTER, List.of(), List.of(), List.of(4L), 9, true);

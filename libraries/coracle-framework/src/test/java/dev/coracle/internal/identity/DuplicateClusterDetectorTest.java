@@ -234,7 +234,8 @@ class DuplicateClusterDetectorTest {
         cluster.get("a").propose("one").join();
         cluster.stop("a");
         empty("a");
-        Raft<String, Long, Journal> again = cluster.start("a", builder -> builder.raftAddress(all[0]).founders(all));
+        Raft<String, Long, Journal> again =
+                cluster.start("a", builder -> builder.raftAddress(all[0]).founders(all));
         assertThat(again.id()).isEqualTo(4);
         assertThat(again.propose("two").join()).isEqualTo(2);
     }

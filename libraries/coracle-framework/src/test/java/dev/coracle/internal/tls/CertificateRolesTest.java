@@ -222,7 +222,7 @@ class CertificateRolesTest {
 
     /** The table of the guide to TLS about roles, its head first. */
     private static List<List<String>> table() throws Exception {
-        return Files.readString(Path.of("../docs/guide/certificates.md"))
+        return Files.readString(Path.of("../../docs/guide/certificates.md"))
                 .lines()
                 .dropWhile(line -> !line.startsWith("| request |"))
                 .takeWhile(line -> line.startsWith("|"))

@@ -36,7 +36,7 @@ public final class Released {
     }
 
     private static List<String> readOrder() {
-        try (Stream<String> lines = Files.lines(Path.of("../.ci/releases"))) {
+        try (Stream<String> lines = Files.lines(Path.of("../../.ci/releases"))) {
             return lines.filter(line -> !line.startsWith("#")).toList();
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -23,7 +23,7 @@ public final class MutantDetectionHints {
 
     /** Loads the file {@code src/test/resources/known-finds.txt} of the given module. */
     public MutantDetectionHints(String module) {
-        file = MutatingClassLoader.root().resolve("coracle-" + module + "/src/test/resources/known-finds.txt");
+        file = MutatingClassLoader.folderOf("coracle-" + module).resolve("src/test/resources/known-finds.txt");
         try {
             for (String line : Files.readAllLines(file)) {
                 String[] parts = line.split(SEPARATOR, 2);

@@ -61,13 +61,22 @@ public class MutatingClassLoader extends URLClassLoader {
     /** Returns the directories of the given modules' compiled main classes. */
     public static List<Path> mainClasses(String... modules) {
         return Arrays.stream(modules)
-                .map(module -> ROOT.resolve("coracle-" + module + "/target/classes"))
+                .map(module -> folderOf("coracle-" + module).resolve("target/classes"))
                 .toList();
     }
 
     /** Returns the directory of a module's compiled test classes. */
     public static Path testClasses(String module) {
-        return ROOT.resolve("coracle-" + module + "/target/test-classes");
+        return folderOf("coracle-" + module).resolve("target/test-classes");
+    }
+
+    /** Returns the directory of the module with the given name, such as {@code coracle-core}. */
+    public static Path folderOf(String module) {
+        return Stream.of("engine", "libraries", "testing", "programs", "verification")
+                .map(group -> ROOT.resolve(group).resolve(module))
+                .filter(folder -> Files.exists(folder.resolve("pom.xml")))
+                .findFirst()
+                .orElse(ROOT.resolve(module));
     }
 
     /** Returns the project's root directory. */
@@ -160,7 +169,7 @@ public class MutatingClassLoader extends URLClassLoader {
     /** Reads a source file, whose path is relative to dev/coracle. */
     public static String source(String file) {
         try {
-            return Files.readString(ROOT.resolve(moduleOf(file))
+            return Files.readString(folderOf(moduleOf(file))
                     .resolve("src/main/java/dev/coracle")
                     .resolve(file));
         } catch (IOException e) {

@@ -4,9 +4,9 @@ import dev.coracle.contracts.mutants.Mutant;
 import java.nio.file.Path;
 import java.util.Map;
 
-/** The report of {@link PlantedBugsTest}, in {@code coracle-sim/target/planted-bugs.md}. */
+/** The report of {@link PlantedBugsTest}, in {@code testing/coracle-sim/target/planted-bugs.md}. */
 final class Document {
-    static final Path FILE = CoreCopy.root().resolve("coracle-sim/target/planted-bugs.md");
+    static final Path FILE = CoreCopy.root().resolve("testing/coracle-sim/target/planted-bugs.md");
 
     private static final String HEAD = """
             # Planted bugs

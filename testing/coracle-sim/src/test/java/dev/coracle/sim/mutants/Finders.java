@@ -25,8 +25,8 @@ final class Finders {
 
     private static List<Kind> kinds() {
         List<Kind> kinds = new ArrayList<>();
-        kinds.add(
-                new Kind(Scripts.own(), "`coracle-sim/src/test/resources/scripts`, in the order of their names", CORE));
+        kinds.add(new Kind(
+                Scripts.own(), "`testing/coracle-sim/src/test/resources/scripts`, in the order of their names", CORE));
         kinds.add(new Kind(
                 Seeds.randomClusters(SEEDS), "`RandomCluster`: cores under random trouble, seeds 1 to " + SEEDS, CORE));
         kinds.add(new Kind(

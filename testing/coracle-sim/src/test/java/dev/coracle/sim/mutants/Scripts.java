@@ -18,7 +18,7 @@ record Scripts(Path folder) implements Finder {
     private static final int SOME_FAILED = 1;
 
     static Scripts own() {
-        return new Scripts(CoreCopy.root().resolve("coracle-sim/src/test/resources/scripts"));
+        return new Scripts(CoreCopy.root().resolve("testing/coracle-sim/src/test/resources/scripts"));
     }
 
     @Override

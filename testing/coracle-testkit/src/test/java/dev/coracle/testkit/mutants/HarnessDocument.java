@@ -6,9 +6,9 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The report of {@link HarnessBugsTest}, in {@code coracle-testkit/target/harness-bugs.md}. */
+/** The report of {@link HarnessBugsTest}, in {@code testing/coracle-testkit/target/harness-bugs.md}. */
 final class HarnessDocument {
-    static final Path FILE = MutatingClassLoader.root().resolve("coracle-testkit/target/harness-bugs.md");
+    static final Path FILE = MutatingClassLoader.root().resolve("testing/coracle-testkit/target/harness-bugs.md");
 
     private static final String HEAD = """
             # Bugs that the simulation finds

@@ -1,8 +1,8 @@
 package dev.coracle.node.internal.base;
 
-import dev.coracle.node.text.LogText;
 import dev.coracle.node.Failure;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.text.LogText;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;

@@ -2,9 +2,9 @@ package dev.coracle.entities.internal.format;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.coracle.node.text.LogText;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.Page;
+import dev.coracle.node.text.LogText;
 import java.util.Objects;
 import java.util.regex.Pattern;
 

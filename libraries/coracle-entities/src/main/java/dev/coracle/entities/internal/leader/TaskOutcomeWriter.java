@@ -1,6 +1,5 @@
 package dev.coracle.entities.internal.leader;
 
-import dev.coracle.node.text.LogText;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.RowKeys;
@@ -10,6 +9,7 @@ import dev.coracle.entities.internal.leader.RunningTaskAttempt.Outcome.Kind;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.TaskDefinition;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
+import dev.coracle.node.text.LogText;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;

@@ -1,6 +1,5 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.node.text.LogText;
 import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.internal.application.ApplicationCodeInvoker;
@@ -18,6 +17,7 @@ import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.RaftNode;
+import dev.coracle.node.text.LogText;
 import dev.coracle.raft.EntryId;
 import dev.coracle.wal.shared.HostStorage;
 import java.util.List;
@@ -295,7 +295,11 @@ public final class ReplicaLifecycleManager {
     /** Records and logs why the replica cannot start. */
     private void refuse(String reason, @Nullable Throwable cause) {
         state = state.withProblem(reason);
-        new MemberLogger(name).error("its replica failed to start: {}", LogText.oneLine(reason), cause == null ? null : LogText.loggable(cause));
+        new MemberLogger(name)
+                .error(
+                        "its replica failed to start: {}",
+                        LogText.oneLine(reason),
+                        cause == null ? null : LogText.loggable(cause));
     }
 
     /**

@@ -1,7 +1,7 @@
 package dev.coracle.store.internal.lock;
 
-import dev.coracle.node.text.LogText;
 import com.google.protobuf.ByteString;
+import dev.coracle.node.text.LogText;
 import dev.coracle.store.Election;
 import dev.coracle.store.Event;
 import dev.coracle.store.Hold;

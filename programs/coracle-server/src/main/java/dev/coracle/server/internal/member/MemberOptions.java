@@ -1,6 +1,5 @@
 package dev.coracle.server.internal.member;
 
-import dev.coracle.server.internal.settings.SettingsFile;
 import static java.util.stream.Collectors.joining;
 
 import dev.coracle.Member;
@@ -16,6 +15,7 @@ import dev.coracle.server.internal.settings.ConfigException;
 import dev.coracle.server.internal.settings.InitialMembersParser;
 import dev.coracle.server.internal.settings.RaftifyConfig;
 import dev.coracle.server.internal.settings.RaftifyConfig.Concern;
+import dev.coracle.server.internal.settings.SettingsFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -171,7 +171,10 @@ public abstract class MemberOptions {
         private @Nullable List<String> founders;
     }
 
-    @Option(names = {"--companions", "--bootstrap"}, arity = "0..1", hidden = true)
+    @Option(
+            names = {"--companions", "--bootstrap"},
+            arity = "0..1",
+            hidden = true)
     private @Nullable String removedCompanions;
 
     @Option(

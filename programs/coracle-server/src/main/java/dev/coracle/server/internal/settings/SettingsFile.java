@@ -115,7 +115,9 @@ public final class SettingsFile extends OptionsFromEnvironment {
                     keys,
                     key -> RaftifyConfig.SETTINGS.contains(key)
                             ? "is not an option; put it at the top of the file, above [" + command.name() + "]"
-                            : key.matches("companions|bootstrap") ? COMPANIONS_REMOVED : MisspelledNameMatcher.advice(key, keys));
+                            : key.matches("companions|bootstrap")
+                                    ? COMPANIONS_REMOVED
+                                    : MisspelledNameMatcher.advice(key, keys));
         } catch (ConfigException e) {
             throw refusal(command, e);
         }

@@ -117,7 +117,8 @@ public final class SingleGroupCluster<C, R extends @Nullable Object> extends Sim
      */
     public void startFounder(int host, List<Integer> others) {
         raftChecker().onFirstVoters(Set.of(1L));
-        List<Integer> running = others.stream().filter(other -> member(other) != null).toList();
+        List<Integer> running =
+                others.stream().filter(other -> member(other) != null).toList();
         start(host, builder -> running.isEmpty() ? builder.bootstrap() : builder.join(addresses(running)));
     }
 

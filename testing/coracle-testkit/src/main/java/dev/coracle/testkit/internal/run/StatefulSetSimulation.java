@@ -1,6 +1,5 @@
 package dev.coracle.testkit.internal.run;
 
-import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.Codec;
 import dev.coracle.Raft;
 import dev.coracle.StateMachine;
@@ -8,6 +7,7 @@ import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.SeedReport;
 import dev.coracle.testkit.internal.base.FaultAndOperationFilter;
+import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.cluster.SimulatedStatefulSet;
 import dev.coracle.testkit.internal.cluster.SingleGroupCluster;

@@ -49,7 +49,8 @@ final class UnreachableFoundersScenario {
                 addresses.forEach(founder -> processes.network().cut(member, founder));
             }
         }
-        List<SimulatedMachine> machines = addresses.stream().map(processes::addOutsider).toList();
+        List<SimulatedMachine> machines =
+                addresses.stream().map(processes::addOutsider).toList();
         pass(machines, random.nextInt(STEPS_TO_CALL), true);
         processes.mend();
         pass(machines, STEPS_TO_CALL, false);
@@ -73,7 +74,12 @@ final class UnreachableFoundersScenario {
 
     private void start(String address, SimProcess process) {
         try {
-            write(builders.get().raftAddress(address).founders(addresses.toArray(String[]::new)).start(process.world()), process);
+            write(
+                    builders.get()
+                            .raftAddress(address)
+                            .founders(addresses.toArray(String[]::new))
+                            .start(process.world()),
+                    process);
         } catch (StartException | StorageException e) {
             processes.note(address + " does not start: " + e.getMessage());
         }
