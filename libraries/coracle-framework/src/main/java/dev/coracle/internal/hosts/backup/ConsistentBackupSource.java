@@ -1,0 +1,65 @@
+package dev.coracle.internal.hosts.backup;
+
+import dev.coracle.effects.EffectId;
+import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.effects.leader.MessageRecipientIdRecorder;
+import dev.coracle.internal.effects.leader.OutboxAdminRequestHandler;
+import dev.coracle.internal.effects.leader.OutboxAdminTask;
+import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.state.LogRetentionHolds;
+import dev.coracle.node.Reply;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.Entry;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+
+/**
+ * The components of one replica that a {@link ConsistentBackupWriter} uses to read the replica's snapshot and later log
+ * entries. Thread-safe.
+ *
+ * @param required supplies the minimum version that all hosts must run. The group's own log may not record this version
+ * @param releaseFiles must be run exactly once, when the backup no longer needs the replica's files. Until then the
+ *     files are kept, even if the replica is moved or deleted
+ */
+public record ConsistentBackupSource(
+        BackupSource snapshots,
+        LogRetentionHolds holds,
+        EffectState effects,
+        OutboxAdminRequestHandler control,
+        LeaderRequestRouter route,
+        DeferredRaftNodeReference node,
+        Log log,
+        MessageRecipientIdRecorder addresses,
+        Supplier<CompatibilityVersion> required,
+        Runnable releaseFiles) {
+    /**
+     * Reads applied entries in the range [low, high). Returns an empty list if the entries are no longer in the log.
+     */
+    public interface Log {
+        List<Entry> read(long low, long high, long maxBytes) throws StorageException;
+    }
+
+    /**
+     * Proposes a barrier entry, which marks where a backup of several groups ends in this group's log. {@code mark} is
+     * the backup's barrier number. The entry changes nothing if the group has never used effects. Completes {@code
+     * reply} when this replica has applied the entry.
+     */
+    void mark(long mark, long deadlineNanos, Reply<Long> reply) {
+        OutboxAdminTask task = new OutboxAdminTask(OutboxAdminTask.Action.MARK, "", new EffectId(0, mark, 0), control);
+        new RetryingRequest<>(
+                        route,
+                        task,
+                        deadlineNanos,
+                        ReplyCallbackFactory.onDone(reply, status -> catchUp(deadlineNanos, reply)))
+                .begin();
+    }
+
+    void catchUp(long deadlineNanos, Reply<Long> reply) {
+        Objects.requireNonNull(node.get()).read(deadlineNanos, reply);
+    }
+}

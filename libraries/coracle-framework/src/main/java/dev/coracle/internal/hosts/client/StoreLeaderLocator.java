@@ -1,0 +1,49 @@
+package dev.coracle.internal.hosts.client;
+
+import dev.coracle.internal.base.ApplicationKindCompatibility;
+import dev.coracle.internal.records.ClientSchema;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.route.LeaderLocator;
+import dev.coracle.internal.route.RequestDestination;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Locates the leader for a store's client. Delegates to one of two locators, depending on whether the cluster consists
+ * of standalone members or of hosts.
+ */
+record StoreLeaderLocator(ClientClusterMembershipTracker cluster, LeaderLocator members, LeaderLocator group)
+        implements LeaderLocator {
+    /**
+     * Describes the Raft group that runs the store in a cluster of multi-group hosts. The group's name, its type name
+     * and its kind of application are all {@code "store"}.
+     */
+    static final ExpectedGroupDescriptor GROUP = new ExpectedGroupDescriptor(
+            ApplicationKindCompatibility.STORE,
+            ApplicationKindCompatibility.STORE,
+            ApplicationKindCompatibility.STORE,
+            "",
+            0,
+            ClientSchema.NONE);
+
+    private boolean isHosted() {
+        return cluster.kind().equals(ApplicationKindCompatibility.HOST);
+    }
+
+    @Override
+    public @Nullable RequestDestination locate(RetryingRequest<?> attempt, long nowNanos) {
+        if (!isHosted()) {
+            RequestDestination leader = members.locate(attempt, nowNanos);
+            // Call isHosted() again, because the client may have learned only during the search above that the cluster
+            // consists of hosts.
+            if (leader == null || !isHosted()) {
+                return leader;
+            }
+        }
+        return group.locate(attempt, nowNanos);
+    }
+
+    @Override
+    public boolean knowsLeader(long expected) {
+        return (isHosted() ? group : members).knowsLeader(expected);
+    }
+}
