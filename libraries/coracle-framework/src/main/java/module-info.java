@@ -14,9 +14,19 @@ module dev.coracle {
 
     exports dev.coracle;
     exports dev.coracle.effects;
+    exports dev.coracle.internal.access to
+            dev.coracle.entities,
+            dev.coracle.junit,
+            dev.coracle.scenarios,
+            dev.coracle.spring,
+            dev.coracle.store,
+            dev.coracle.testkit;
     exports dev.coracle.internal.command to
             dev.coracle.entities,
             dev.coracle.metrics;
+    exports dev.coracle.internal.extension to
+            dev.coracle.entities,
+            dev.coracle.store;
     exports dev.coracle.internal.records to
             dev.coracle.entities,
             dev.coracle.store;
@@ -27,4 +37,9 @@ module dev.coracle {
             dev.coracle.metrics;
     exports dev.coracle.internal.tls to
             dev.coracle.etcd;
+    exports dev.coracle.internal.world to
+            dev.coracle.junit,
+            dev.coracle.scenarios,
+            dev.coracle.store,
+            dev.coracle.testkit;
 }

@@ -11,6 +11,8 @@ import dev.coracle.internal.membership.RemoveMemberTask;
 import dev.coracle.internal.membership.TransferLeadershipTask;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.rpc.ClusterIdentity;
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.World;
 import io.grpc.ChannelCredentials;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -1,12 +1,14 @@
 package dev.coracle;
 
 import dev.coracle.effects.Recipient;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.access.GroupService;
+import dev.coracle.internal.base.GroupNames;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.records.ClientSchema;
 import dev.coracle.internal.records.SchemaChanges;
 import dev.coracle.internal.settings.GroupTypeSettings;
 import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.world.World;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

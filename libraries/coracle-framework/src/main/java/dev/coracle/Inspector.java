@@ -2,9 +2,9 @@ package dev.coracle;
 
 import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
-import dev.coracle.internal.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.checkpoint.CheckpointDirectories;
-import dev.coracle.internal.directory.HostDirectoryReader;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.hosts.directory.HostDirectoryReader;
 import dev.coracle.internal.inspect.EntryPrinter;
 import dev.coracle.internal.inspect.InspectedLog;
 import dev.coracle.internal.inspect.LogFinder;

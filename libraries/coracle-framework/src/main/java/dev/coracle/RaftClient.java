@@ -1,16 +1,16 @@
 package dev.coracle;
 
-import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.Once;
 import dev.coracle.internal.application.ExceptionCatchingRequestObserver;
 import dev.coracle.internal.base.AddressValidator;
 import dev.coracle.internal.client.ClientRequestRouteProvider;
 import dev.coracle.internal.client.MemberAdminClient;
 import dev.coracle.internal.client.NullableResultCodec;
-import dev.coracle.internal.client.StoreRpcCaller;
 import dev.coracle.internal.command.ClientEnvironment;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.SessionSequenceWindow;
+import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.hosts.client.StoreRpcCaller;
 import dev.coracle.internal.records.ClientSchema;
 import dev.coracle.internal.records.SchemaChanges;
 import dev.coracle.internal.request.PendingRequestTracker;
@@ -24,6 +24,8 @@ import dev.coracle.internal.settings.OverriddenBuilderSettingsTracker;
 import dev.coracle.internal.settings.UnusedSettingsDetector;
 import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.version.CommandVersionGate;
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.transport.ByteBudget;
 import io.grpc.ChannelCredentials;
 import java.nio.file.Path;

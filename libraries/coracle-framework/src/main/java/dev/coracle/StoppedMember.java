@@ -30,6 +30,7 @@ import dev.coracle.internal.state.LogFormat;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.SkippedEntryMarkerFiles;
 import dev.coracle.internal.state.SnapshotHeader;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Disk;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.SnapshotStore;

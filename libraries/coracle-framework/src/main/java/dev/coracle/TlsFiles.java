@@ -5,6 +5,7 @@ import dev.coracle.internal.tls.CredentialWatcher;
 import dev.coracle.internal.tls.ReloadableCredentials;
 import dev.coracle.internal.world.PlatformThreadWorkerFactory;
 import dev.coracle.internal.world.SystemClockSource;
+import dev.coracle.internal.world.World;
 import io.grpc.ChannelCredentials;
 import io.grpc.ServerCredentials;
 import java.io.IOException;

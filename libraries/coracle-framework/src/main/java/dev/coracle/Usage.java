@@ -1,5 +1,7 @@
 package dev.coracle;
 
+import dev.coracle.internal.extension.WarningSource;
+
 /**
  * A state machine's usage of a limited resource, in bytes, as reported by {@link WarningSource#usage}.
  *

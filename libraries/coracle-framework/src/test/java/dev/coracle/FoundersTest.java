@@ -10,6 +10,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.directory.ClusterIdentityFile;
+import dev.coracle.internal.world.World;
 import dev.coracle.testsupport.Await;
 import java.lang.ref.WeakReference;
 import java.lang.reflect.InvocationHandler;

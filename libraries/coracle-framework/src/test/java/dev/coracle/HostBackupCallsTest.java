@@ -4,6 +4,9 @@ import static dev.coracle.Hosts.SUM;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.Network;
+import dev.coracle.internal.world.World;
 import io.grpc.ChannelCredentials;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.StoppedHost.Source;
 import dev.coracle.contracts.Mutations;
-import dev.coracle.internal.backup.HostBackupHeader;
+import dev.coracle.internal.hosts.backup.HostBackupHeader;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.world.Network;
+import dev.coracle.internal.world.World;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.World;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;

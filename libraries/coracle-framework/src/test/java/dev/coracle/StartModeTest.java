@@ -8,6 +8,8 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.membership.ReserveMemberIdTask;
 import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.World;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

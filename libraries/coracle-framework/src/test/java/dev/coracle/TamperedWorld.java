@@ -1,5 +1,8 @@
 package dev.coracle;
 
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.Network;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Transport;
 import dev.coracle.transport.grpc.CallException;
 import io.grpc.ChannelCredentials;

@@ -6,8 +6,8 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.Once;
+import dev.coracle.internal.extension.DecidingStateMachine;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.lang.reflect.Method;

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import dev.coracle.Codec;
-import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.RecordingEffects;
 import dev.coracle.entities.Account.Book;
 import dev.coracle.entities.Account.Open;
@@ -24,6 +23,7 @@ import dev.coracle.entities.internal.local.TestShardBatchContext;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.internal.shard.ShardAccess;
+import dev.coracle.internal.extension.DecidingStateMachine;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,13 +3,13 @@ package dev.coracle.entities;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.local.TestShardBatchContext.LocalCall;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.internal.shard.ShardAccess;
+import dev.coracle.internal.extension.DecidingStateMachine;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.time.LocalDate;

@@ -3,7 +3,7 @@ package dev.coracle.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.PlacementStatus;
-import dev.coracle.internal.status.SerializablePlacementDetails;
+import dev.coracle.internal.hosts.status.SerializablePlacementDetails;
 import dev.coracle.node.text.Phrase;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;

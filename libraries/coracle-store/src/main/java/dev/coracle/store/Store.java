@@ -9,7 +9,7 @@ import dev.coracle.RaftClient;
 import dev.coracle.RaftHost;
 import dev.coracle.RequestObserver;
 import dev.coracle.StartException;
-import dev.coracle.World;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.StorageException;
 import dev.coracle.store.internal.client.RemoteStoreConnection;
 import dev.coracle.store.internal.client.StoreCallTrace;

@@ -7,7 +7,7 @@ import dev.coracle.Heap;
 import dev.coracle.MemberReport;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
-import dev.coracle.World;
+import dev.coracle.internal.world.World;
 import dev.coracle.testsupport.Await;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import dev.coracle.Codec;
 import dev.coracle.StoppedMember;
-import dev.coracle.World;
+import dev.coracle.internal.world.World;
 import dev.coracle.testsupport.Await;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

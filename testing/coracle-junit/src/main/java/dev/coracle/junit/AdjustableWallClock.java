@@ -1,8 +1,8 @@
 package dev.coracle.junit;
 
 import dev.coracle.Raft;
-import dev.coracle.World;
 import dev.coracle.effects.EffectsStatus;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Clock;
 import java.time.Duration;
 import java.util.List;

@@ -16,7 +16,7 @@ import dev.coracle.StartException;
 import dev.coracle.StopReason;
 import dev.coracle.StoppedHost;
 import dev.coracle.StoppedMember;
-import dev.coracle.World;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.StorageException;
 import dev.coracle.testkit.internal.application.RegisterStateMachine;
 import dev.coracle.testkit.internal.world.SimProcess;

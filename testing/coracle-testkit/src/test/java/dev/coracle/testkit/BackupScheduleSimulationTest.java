@@ -16,7 +16,7 @@ import dev.coracle.RaftHostBuilder;
 import dev.coracle.StateMachine;
 import dev.coracle.StoppedHost;
 import dev.coracle.StoppedMember;
-import dev.coracle.World;
+import dev.coracle.internal.world.World;
 import dev.coracle.testkit.internal.world.SimProcess;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.io.ByteArrayInputStream;

@@ -2,15 +2,15 @@ package dev.coracle.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.Caller;
 import dev.coracle.ClientSession;
 import dev.coracle.ClusterClient;
 import dev.coracle.Codec;
 import dev.coracle.Member;
-import dev.coracle.Network;
 import dev.coracle.RaftClient;
 import dev.coracle.StateMachine;
-import dev.coracle.World;
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.Network;
+import dev.coracle.internal.world.World;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.transport.grpc.CallException;
 import io.grpc.ChannelCredentials;

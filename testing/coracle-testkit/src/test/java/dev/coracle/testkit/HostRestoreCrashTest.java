@@ -8,7 +8,7 @@ import dev.coracle.RaftHost;
 import dev.coracle.StateMachine;
 import dev.coracle.StoppedHost;
 import dev.coracle.StoppedHost.Source;
-import dev.coracle.World;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.StorageException;
 import dev.coracle.sim.SimDisk;
 import java.io.ByteArrayInputStream;

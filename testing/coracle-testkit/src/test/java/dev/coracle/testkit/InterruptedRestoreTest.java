@@ -7,7 +7,7 @@ import dev.coracle.Codec;
 import dev.coracle.LogStoreFactory;
 import dev.coracle.StateMachine;
 import dev.coracle.StoppedMember;
-import dev.coracle.World;
+import dev.coracle.internal.world.World;
 import dev.coracle.sim.SimDisk;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.wal.FileSnapshotStore;

@@ -3,7 +3,7 @@ package dev.coracle.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.HostClient;
-import dev.coracle.World;
+import dev.coracle.internal.world.World;
 import dev.coracle.testkit.internal.world.SimProcess;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;

@@ -3,7 +3,6 @@ package dev.coracle.entities.schemas;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.Command;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.Entity;
@@ -23,6 +22,7 @@ import dev.coracle.entities.reads.Orders.Customer;
 import dev.coracle.entities.reads.Orders.Data;
 import dev.coracle.entities.reads.Orders.Status;
 import dev.coracle.entities.reads.Orders.Stored;
+import dev.coracle.internal.extension.DecidingStateMachine;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;

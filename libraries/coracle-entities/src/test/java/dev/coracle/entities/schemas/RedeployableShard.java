@@ -1,9 +1,7 @@
 package dev.coracle.entities.schemas;
 
 import dev.coracle.RaftException;
-import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.RecordingEffects;
-import dev.coracle.effects.SchemaRecordingStateMachine;
 import dev.coracle.effects.Topic;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.EntityAdmin;
@@ -31,6 +29,8 @@ import dev.coracle.entities.internal.services.UnitTestShardEnvironment;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.internal.shard.ShardAccess;
 import dev.coracle.entities.internal.shard.UntaggedValues;
+import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.extension.SchemaRecordingStateMachine;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -3,7 +3,6 @@ package dev.coracle.entities.schemas;
 import static dev.coracle.entities.schemas.RandomVersion.pick;
 
 import dev.coracle.Shards;
-import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.Once;
 import dev.coracle.entities.Command;
 import dev.coracle.entities.EntityRef;
@@ -17,6 +16,7 @@ import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import dev.coracle.entities.schemas.DataModel.Promise;
 import dev.coracle.entities.schemas.DataModel.Value;
 import dev.coracle.entities.schemas.RandomVersion.Role;
+import dev.coracle.internal.extension.DecidingStateMachine;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

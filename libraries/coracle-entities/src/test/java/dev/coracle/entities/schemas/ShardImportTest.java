@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.coracle.effects.DecidingStateMachine.Mode;
 import dev.coracle.effects.Once;
 import dev.coracle.entities.Command;
 import dev.coracle.entities.Entity;
@@ -24,6 +23,7 @@ import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.schemas.SchemaChangesTest.One;
 import dev.coracle.entities.schemas.SchemaChangesTest.Tasks;
 import dev.coracle.entities.schemas.SchemaChangesTest.Two;
+import dev.coracle.internal.extension.DecidingStateMachine.Mode;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -1,6 +1,5 @@
 package dev.coracle.entities.simulation;
 
-import dev.coracle.World;
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.Event;
 import dev.coracle.entities.ParkedWork;
@@ -9,6 +8,7 @@ import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.ShardCountersAndCursors;
 import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.internal.world.World;
 import dev.coracle.testkit.internal.operations.GroupLifecycleChange;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,7 +1,5 @@
 package dev.coracle.entities.simulation;
 
-import dev.coracle.effects.DecidingStateMachine.Environment;
-import dev.coracle.effects.DecidingStateMachine.Turn;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
@@ -11,6 +9,8 @@ import dev.coracle.entities.internal.leader.SubmittedAttempt;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.shard.ShardAccess;
 import dev.coracle.entities.internal.shard.ShardStateMachine;
+import dev.coracle.internal.extension.DecidingStateMachine.Environment;
+import dev.coracle.internal.extension.DecidingStateMachine.Turn;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;

@@ -2,8 +2,6 @@ package dev.coracle.entities.simulation;
 
 import dev.coracle.CommandRefusedException;
 import dev.coracle.DiskStateMachine;
-import dev.coracle.World;
-import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.Letter;
@@ -15,6 +13,8 @@ import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.shard.ShardAccess;
 import dev.coracle.entities.internal.shard.ShardStateMachine;
+import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.world.World;
 import dev.coracle.testkit.internal.base.SimulatedBugException;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;

@@ -2,7 +2,6 @@ package dev.coracle.entities.tasks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.RecordingEffects;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.EntityType;
@@ -17,6 +16,7 @@ import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import dev.coracle.entities.internal.services.UnitTestShardEnvironment;
 import dev.coracle.entities.internal.shard.InMemoryShard;
+import dev.coracle.internal.extension.DecidingStateMachine;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;

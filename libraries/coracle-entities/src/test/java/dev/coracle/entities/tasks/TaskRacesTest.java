@@ -3,7 +3,6 @@ package dev.coracle.entities.tasks;
 import static dev.coracle.entities.tasks.Booking.CHARGE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.RecordingEffects;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.EntityAdmin;
@@ -24,6 +23,7 @@ import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.tasks.Booking.Pay;
+import dev.coracle.internal.extension.DecidingStateMachine;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Jvm;
 import java.io.IOException;

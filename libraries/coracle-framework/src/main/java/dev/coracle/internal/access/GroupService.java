@@ -1,5 +1,11 @@
 package dev.coracle.internal.access;
 
+import dev.coracle.CommandRefusedException;
+import dev.coracle.GroupType;
+import dev.coracle.Raft;
+import dev.coracle.RaftHostBuilder;
+import dev.coracle.StateMachine;
+import dev.coracle.internal.world.World;
 import org.jspecify.annotations.Nullable;
 
 /**

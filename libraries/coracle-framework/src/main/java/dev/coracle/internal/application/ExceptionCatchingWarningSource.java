@@ -1,8 +1,8 @@
 package dev.coracle.internal.application;
 
 import dev.coracle.Usage;
-import dev.coracle.WarningSource;
 import dev.coracle.internal.base.MemberLogger;
+import dev.coracle.internal.extension.WarningSource;
 import java.util.List;
 
 /**

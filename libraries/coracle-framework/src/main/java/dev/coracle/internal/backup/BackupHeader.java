@@ -68,12 +68,12 @@ public record BackupHeader(
                 timeMillis, clusterName, id, incarnation, address, snapshot, bytes, lastIndex, kind, schema);
     }
 
-    BackupHeader endingAt(long index) {
+    public BackupHeader endingAt(long index) {
         return new BackupHeader(
                 timeMillis, clusterName, id, incarnation, address, snapshot, dataBytes, index, kind, schema);
     }
 
-    byte[] encode() {
+    public byte[] encode() {
         ConfState members = snapshot.confState();
         ByteWriter out = new ByteWriter()
                 .int64(timeMillis)

@@ -13,12 +13,12 @@ import org.jspecify.annotations.Nullable;
  * The last entry of a backup whose data has records. It has no data, and its context is "CoraShape" followed by the
  * {@link WriterSchema}. Older releases restore it as an ordinary empty entry, whereas they would refuse a new field.
  */
-final class BackupSchemaEntry {
+public final class BackupSchemaEntry {
     private static final byte[] MAGIC = "CoraShape".getBytes(StandardCharsets.US_ASCII);
 
     private BackupSchemaEntry() {}
 
-    static Entry of(long term, long index, WriterSchema schema) {
+    public static Entry of(long term, long index, WriterSchema schema) {
         byte[] context = new ByteWriter()
                 .rest(MAGIC)
                 .rest(schema.withAccepted(Set.of()).encode())

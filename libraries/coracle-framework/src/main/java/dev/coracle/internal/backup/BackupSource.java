@@ -1,10 +1,10 @@
 package dev.coracle.internal.backup;
 
-import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.GroupMemberIdentity;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.records.WriterSchema;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;

@@ -4,6 +4,7 @@ import dev.coracle.codec.CodecException;
 import dev.coracle.codec.EtcdCodec;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.hosts.backup.HostBackupHeader;
 import dev.coracle.internal.records.WriterSchema;
 import dev.coracle.internal.state.SkippedEntryFlag;
 import dev.coracle.node.StorageException;
@@ -32,7 +33,7 @@ import java.util.zip.CheckedOutputStream;
  */
 public final class GroupBackupFormat {
     /** The magic number that starts a backup, which is "CoraBack" in ASCII. */
-    static final long MAGIC = 0x43_6f_72_61_42_61_63_6bL;
+    public static final long MAGIC = 0x43_6f_72_61_42_61_63_6bL;
 
     private static final int VERSION = 1;
 
@@ -120,12 +121,12 @@ public final class GroupBackupFormat {
         return new ByteArrayInputStream(out.toByteArray());
     }
 
-    static void writePiece(byte[] bytes, DataOutputStream out) throws IOException {
+    public static void writePiece(byte[] bytes, DataOutputStream out) throws IOException {
         out.writeInt(bytes.length);
         out.write(bytes);
     }
 
-    static byte[] readPiece(DataInputStream in) throws IOException {
+    public static byte[] readPiece(DataInputStream in) throws IOException {
         int length = in.readInt();
         // readNBytes allocates as it reads, so a corrupt length cannot cause a huge allocation.
         byte[] bytes = length < 0 ? new byte[0] : in.readNBytes(length);
@@ -136,7 +137,7 @@ public final class GroupBackupFormat {
         return bytes;
     }
 
-    static void requireVersion(int found, int known) throws IOException {
+    public static void requireVersion(int found, int known) throws IOException {
         if (found != known) {
             throw new IOException("the backup's version " + found + " is not supported: use a newer Coracle");
         }

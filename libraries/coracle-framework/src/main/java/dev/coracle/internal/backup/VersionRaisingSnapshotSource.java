@@ -62,7 +62,7 @@ public final class VersionRaisingSnapshotSource implements SnapshotStore.Source 
      * original if it also contains the log entries after the snapshot. Those entries must be applied under the version
      * that was in force when they were written.
      */
-    static BackupSource.Opened original(BackupSource.Opened opened) {
+    public static BackupSource.Opened original(BackupSource.Opened opened) {
         return opened.source() instanceof VersionRaisingSnapshotSource raised
                 ? new BackupSource.Opened(opened.head().withDataBytes(raised.source.size()), raised.source)
                 : opened;

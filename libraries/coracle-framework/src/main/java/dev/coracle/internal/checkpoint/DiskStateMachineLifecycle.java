@@ -2,13 +2,13 @@ package dev.coracle.internal.checkpoint;
 
 import dev.coracle.DiskStateMachine;
 import dev.coracle.StateMachine;
-import dev.coracle.World;
 import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.state.StateMachineSnapshotter;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package dev.coracle.internal.client;
 
-import dev.coracle.World;
 import dev.coracle.internal.client.ClientClusterMembershipTracker.MembersReply;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.rpc.StaggeredFailoverCaller;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Failure;
 import dev.coracle.transport.grpc.CallException;
 import java.io.IOException;
@@ -18,12 +18,12 @@ import java.util.concurrent.TimeUnit;
  * One pass over a cluster's known addresses, in which a client searches for the leader. Accessed only by the client's
  * worker thread.
  */
-final class ClientLeaderSearch {
+public final class ClientLeaderSearch {
     /**
      * The kind of member that a search looks for. Each goal has a time limit, after which the search settles for a less
      * suitable member.
      */
-    enum Goal {
+    public enum Goal {
         /**
          * The search looks for the leader. If the leader does not respond within the time limit, the search accepts a
          * member that can forward requests to the leader. The limit is long enough for the cluster to replace a hung
@@ -44,7 +44,7 @@ final class ClientLeaderSearch {
     }
 
     /** Signals that no member of the client's cluster sent a usable response. */
-    static final class NoReplyException extends IOException {
+    public static final class NoReplyException extends IOException {
         private static final long serialVersionUID = 1L;
 
         private final Failure.Kind kind;
@@ -65,7 +65,7 @@ final class ClientLeaderSearch {
          * Returns the kind of failure to report. Normally this is {@code NO_LEADER}, so that requests keep waiting. If
          * the errors show an overload or a misconfiguration, it is a kind that fails requests immediately.
          */
-        Failure.Kind kind() {
+        public Failure.Kind kind() {
             return kind;
         }
     }
@@ -88,7 +88,7 @@ final class ClientLeaderSearch {
      *
      * @param suspects addresses that may be faulty; they are contacted last, in the given order
      */
-    static ClientLeaderSearch begin(
+    public static ClientLeaderSearch begin(
             ClientClusterMembershipTracker cluster, World.Worker worker, Goal goal, List<String> suspects) {
         ClientLeaderSearch search = new ClientLeaderSearch(cluster, goal);
         List<String> order = cluster.addresses();
@@ -111,7 +111,7 @@ final class ClientLeaderSearch {
      * Returns a future that completes with the best response, which may name no leader, or fails with a
      * {@link NoReplyException}. Canceling the future ends the search.
      */
-    CompletableFuture<MembersReply> result() {
+    public CompletableFuture<MembersReply> result() {
         return result;
     }
 

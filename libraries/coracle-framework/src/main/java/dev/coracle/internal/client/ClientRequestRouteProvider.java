@@ -1,11 +1,13 @@
 package dev.coracle.internal.client;
 
-import dev.coracle.Caller;
 import dev.coracle.Member;
-import dev.coracle.World;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.future.RequestPromise;
+import dev.coracle.internal.hosts.client.ClientGroupLocator;
+import dev.coracle.internal.hosts.client.GroupLocationResolver;
+import dev.coracle.internal.hosts.client.StoreLeaderLocator;
+import dev.coracle.internal.hosts.client.StoreRpcCaller;
 import dev.coracle.internal.records.ClientSchema;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RequestEntryPoint;
@@ -16,6 +18,8 @@ import dev.coracle.internal.route.MonitoredPeerRegistry;
 import dev.coracle.internal.route.RemoteRequestRouter;
 import dev.coracle.internal.route.RequestClockAndTimeouts;
 import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
@@ -48,9 +52,9 @@ public final class ClientRequestRouteProvider implements RequestEntryPoint {
             boolean repeatsLostQueries,
             @Nullable Executor callbackExecutor) {}
 
-    final MonitoredPeerRegistry peers;
-    final GroupLocationResolver lookups;
-    final CallbackDispatcher callbacks;
+    public final MonitoredPeerRegistry peers;
+    public final GroupLocationResolver lookups;
+    public final CallbackDispatcher callbacks;
 
     private final ClientClusterMembershipTracker cluster;
     private final Caller caller;

@@ -1,6 +1,5 @@
 package dev.coracle.internal.client;
 
-import dev.coracle.World;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.client.ClientClusterMembershipTracker.MembersReply;
 import dev.coracle.internal.request.RequestRetryQueue;
@@ -13,6 +12,7 @@ import dev.coracle.internal.route.RequestTargetMember;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.rpc.StaggeredFailoverCaller;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import java.util.ArrayList;

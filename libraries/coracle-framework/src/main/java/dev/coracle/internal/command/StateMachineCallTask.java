@@ -1,9 +1,9 @@
 package dev.coracle.internal.command;
 
 import dev.coracle.Codec;
-import dev.coracle.effects.DecidingStateMachine.Mode;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.extension.DecidingStateMachine.Mode;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.MemberList;

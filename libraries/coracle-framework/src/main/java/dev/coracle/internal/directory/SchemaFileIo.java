@@ -12,7 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Reads and atomically replaces a file in the data directory that records the application's schemas. */
-record SchemaFileIo(Disk disk, Path directory, String name) {
+public record SchemaFileIo(Disk disk, Path directory, String name) {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     /** The maximum file size, which is far more than any application's schema needs. */
@@ -23,18 +23,18 @@ record SchemaFileIo(Disk disk, Path directory, String name) {
      * are escaped, because a file system may ignore case, and a name that ends in {@code .tmp} would clash with another
      * type's temporary file.
      */
-    static SchemaFileIo ofType(Disk disk, Path directory, String prefix, String type) {
+    public static SchemaFileIo ofType(Disk disk, Path directory, String prefix, String type) {
         String escaped =
                 type.replaceAll("[A-Z]", "!$0").toLowerCase(Locale.ROOT).replace('.', '+');
         return new SchemaFileIo(disk, directory, prefix + "-" + escaped);
     }
 
-    Path path() {
+    public Path path() {
         return directory.resolve(name);
     }
 
     /** Returns the file's content, or null if the file does not exist. */
-    byte @Nullable [] read() throws IOException {
+    public byte @Nullable [] read() throws IOException {
         if (!disk.exists(path())) {
             return null;
         }
@@ -49,7 +49,7 @@ record SchemaFileIo(Disk disk, Path directory, String name) {
      * Replaces the file's content. A failure is only logged, because the file serves only to detect schema changes at
      * the next start.
      */
-    void write(byte[] bytes) {
+    public void write(byte[] bytes) {
         try {
             writeOrThrow(bytes);
         } catch (IOException e) {

@@ -1,6 +1,9 @@
 package dev.coracle.internal.extension;
 
 import dev.coracle.RequestObserver;
+import dev.coracle.effects.ActiveStateMachine;
+import dev.coracle.effects.EffectsControl;
+import dev.coracle.effects.EffectsStatus;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

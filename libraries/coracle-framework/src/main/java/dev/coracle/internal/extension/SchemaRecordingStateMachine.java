@@ -1,5 +1,6 @@
 package dev.coracle.internal.extension;
 
+import dev.coracle.effects.Topic;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;

@@ -1,5 +1,9 @@
 package dev.coracle.internal.extension;
 
+import dev.coracle.MemberReport;
+import dev.coracle.RaftStatus;
+import dev.coracle.StateMachine;
+import dev.coracle.Usage;
 import java.util.List;
 
 /**

@@ -1,7 +1,7 @@
 package dev.coracle.internal.future;
 
-import dev.coracle.World;
 import dev.coracle.internal.application.ApplicationCodeInvoker;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.transport.FlushBatcher;
 import java.util.ArrayList;
 import java.util.Collections;

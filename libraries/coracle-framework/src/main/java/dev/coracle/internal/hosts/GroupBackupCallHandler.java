@@ -1,14 +1,14 @@
 package dev.coracle.internal.hosts;
 
 import dev.coracle.internal.backup.BackupSender;
-import dev.coracle.internal.backup.ConsistentBackupRequest;
-import dev.coracle.internal.backup.ConsistentBackupSender;
-import dev.coracle.internal.backup.GroupCatalogueResponse;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.hosts.backup.ConsistentBackupRequest;
+import dev.coracle.internal.hosts.backup.ConsistentBackupSender;
+import dev.coracle.internal.hosts.backup.GroupCatalogueResponse;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogue;
 import dev.coracle.internal.hosts.replicas.LocalReplicaRegistry;
 import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
 import dev.coracle.internal.local.DeferredRaftNodeReference;

@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts;
 
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.base.GroupNames;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.settings.GroupTypeSettings;
 import java.util.List;
 import java.util.stream.Stream;

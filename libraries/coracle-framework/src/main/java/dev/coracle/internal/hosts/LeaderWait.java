@@ -2,7 +2,7 @@ package dev.coracle.internal.hosts;
 
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
 import dev.coracle.internal.hosts.replicas.ReplicaStatusCollector;
 import dev.coracle.internal.hosts.root.ReplicaReportCollector.Answers;

@@ -2,12 +2,12 @@ package dev.coracle.internal.hosts;
 
 import dev.coracle.StartException;
 import dev.coracle.internal.base.FrameworkLogging;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupDeclaration;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.directory.GroupTypeSchemaFiles;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.ImmutableGroupProperties;
+import dev.coracle.internal.hosts.directory.GroupTypeSchemaFiles;
 import dev.coracle.internal.hosts.replicas.GroupTypeRegistry;
 import dev.coracle.internal.hosts.replicas.ReplicaStartSettings;
 import dev.coracle.internal.records.CodecSchema;

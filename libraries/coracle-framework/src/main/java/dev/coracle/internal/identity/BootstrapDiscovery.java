@@ -1,11 +1,8 @@
 package dev.coracle.internal.identity;
 
-import dev.coracle.Caller;
 import dev.coracle.Member;
-import dev.coracle.Network;
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
-import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.directory.ClusterIdentityFile;
@@ -16,6 +13,9 @@ import dev.coracle.internal.identity.BootstrapProbeResult.Founder;
 import dev.coracle.internal.identity.BootstrapProbeResult.InCluster;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.world.BlockingWaitUtils;
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.Network;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.MemorySnapshotStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.transport.HostPort;

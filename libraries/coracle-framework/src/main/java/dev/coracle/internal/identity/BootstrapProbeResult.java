@@ -1,6 +1,5 @@
 package dev.coracle.internal.identity;
 
-import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -8,6 +7,7 @@ import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
+import dev.coracle.internal.world.Caller;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

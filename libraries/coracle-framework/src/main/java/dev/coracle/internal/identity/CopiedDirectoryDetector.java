@@ -2,13 +2,13 @@ package dev.coracle.internal.identity;
 
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
-import dev.coracle.World;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.NodeStartHistory;
 import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.world.World;
 import dev.coracle.transport.grpc.Handshake;
 import dev.coracle.transport.grpc.RefusalCode;
 import dev.coracle.transport.grpc.Verdict;

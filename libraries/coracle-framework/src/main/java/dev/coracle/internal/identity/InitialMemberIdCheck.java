@@ -1,9 +1,7 @@
 package dev.coracle.internal.identity;
 
-import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.StartException;
-import dev.coracle.World;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.VoidResult;
@@ -11,6 +9,8 @@ import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RemoteMemberIdentity;
 import dev.coracle.internal.rpc.RpcClientUtils;
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.transport.grpc.CallException;
 import java.nio.ByteBuffer;

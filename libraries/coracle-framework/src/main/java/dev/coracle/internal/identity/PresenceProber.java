@@ -1,8 +1,8 @@
 package dev.coracle.internal.identity;
 
-import dev.coracle.Caller;
-import dev.coracle.World;
 import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.World;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 

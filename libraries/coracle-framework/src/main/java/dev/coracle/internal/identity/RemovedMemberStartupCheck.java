@@ -1,8 +1,8 @@
 package dev.coracle.internal.identity;
 
-import dev.coracle.Caller;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.identity.BootstrapProbeResult.InCluster;
+import dev.coracle.internal.world.Caller;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;

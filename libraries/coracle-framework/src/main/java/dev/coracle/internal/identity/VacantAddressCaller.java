@@ -1,6 +1,5 @@
 package dev.coracle.internal.identity;
 
-import dev.coracle.World;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.directory.DataDirectory;
@@ -10,6 +9,7 @@ import dev.coracle.internal.local.DeferredNetworkReference;
 import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.world.World;
 import dev.coracle.raft.RawNode;
 import java.util.Collections;
 import java.util.HashMap;

@@ -2,7 +2,7 @@ package dev.coracle.internal.inspect;
 
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.directory.ClusterIdentityFile;
-import dev.coracle.internal.directory.HostDirectoryReader;
+import dev.coracle.internal.hosts.directory.HostDirectoryReader;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
 import dev.coracle.wal.WalContents;

@@ -4,10 +4,10 @@ import static dev.coracle.internal.status.JsonFields.unsigned;
 
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
-import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
 import dev.coracle.internal.directory.ClusterIdentityFile;
-import dev.coracle.internal.directory.HostDirectoryReader;
+import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
+import dev.coracle.internal.hosts.directory.HostDirectoryReader;
 import dev.coracle.internal.state.SnapshotHeader;
 import dev.coracle.internal.status.JsonFields;
 import dev.coracle.internal.status.StatusJson;

@@ -1,9 +1,9 @@
 package dev.coracle.internal.local;
 
-import dev.coracle.Caller;
-import dev.coracle.Network;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.Network;
 import dev.coracle.node.Transport;
 import dev.coracle.transport.grpc.RaftServiceClient;
 import java.time.Duration;

@@ -1,6 +1,5 @@
 package dev.coracle.internal.local;
 
-import dev.coracle.World;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.directory.DataDirectory;
@@ -9,6 +8,7 @@ import dev.coracle.internal.rpc.RemoteMemberIdentity;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.world.World;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;

@@ -1,7 +1,6 @@
 package dev.coracle.internal.member;
 
 import dev.coracle.CommandRefusedException;
-import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.backup.SnapshotTaker;
 import dev.coracle.internal.base.GroupMemberIdentity;
@@ -27,6 +26,7 @@ import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.status.MemberStatusProvider;
 import dev.coracle.internal.status.MemberStatusRpc;
 import dev.coracle.internal.verify.LocalStateDigester;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;

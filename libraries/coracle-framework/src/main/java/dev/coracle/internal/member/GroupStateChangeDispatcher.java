@@ -1,6 +1,5 @@
 package dev.coracle.internal.member;
 
-import dev.coracle.World;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.base.ReplyCallbackFactory;
@@ -12,6 +11,7 @@ import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.SuccessorFinder;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.status.MemberEventCounters;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.RaftObserver;

@@ -2,7 +2,6 @@ package dev.coracle.internal.member;
 
 import dev.coracle.Codec;
 import dev.coracle.Consistency;
-import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.Once;
 import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.ReplyCallbackFactory;
@@ -26,6 +25,7 @@ import dev.coracle.internal.effects.leader.InterGroupMessageReceiver;
 import dev.coracle.internal.effects.leader.OutboxAdminRequestHandler;
 import dev.coracle.internal.effects.leader.OutboxAdminTask;
 import dev.coracle.internal.effects.state.EffectLogEntry;
+import dev.coracle.internal.extension.DecidingStateMachine;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.membership.AnnounceAddressTask;
 import dev.coracle.internal.membership.ChangeMembersTask;

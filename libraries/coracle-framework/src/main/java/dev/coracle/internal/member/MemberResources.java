@@ -1,7 +1,6 @@
 package dev.coracle.internal.member;
 
 import dev.coracle.StopReason;
-import dev.coracle.World;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.future.CallbackDispatcher;
@@ -11,6 +10,7 @@ import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.world.BlockingWaitUtils;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.node.text.LogText;
 import dev.coracle.raft.RawNode;

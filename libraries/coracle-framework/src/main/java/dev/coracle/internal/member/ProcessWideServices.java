@@ -1,6 +1,5 @@
 package dev.coracle.internal.member;
 
-import dev.coracle.Caller;
 import dev.coracle.internal.backup.BackupScheduler;
 import dev.coracle.internal.backup.LastBackupTracker;
 import dev.coracle.internal.base.GroupMemberIdentity;
@@ -16,6 +15,7 @@ import dev.coracle.internal.state.LogFormat;
 import dev.coracle.internal.status.HostedGroupsStatus;
 import dev.coracle.internal.version.MemberVersionProvider;
 import dev.coracle.internal.version.RaiseMinimumVersionTask;
+import dev.coracle.internal.world.Caller;
 import dev.coracle.node.Transport;
 import java.time.Instant;
 import java.util.List;

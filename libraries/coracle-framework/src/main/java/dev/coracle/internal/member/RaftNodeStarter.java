@@ -2,7 +2,6 @@ package dev.coracle.internal.member;
 
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
-import dev.coracle.World;
 import dev.coracle.internal.application.ResettableStateMachine;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
@@ -12,6 +11,7 @@ import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.EffectStateHandler;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.internal.world.BlockingWaitUtils;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Failure;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.RaftNode;

@@ -1,7 +1,5 @@
 package dev.coracle.internal.membership;
 
-import dev.coracle.Caller;
-import dev.coracle.World;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbackFactory;
@@ -17,6 +15,8 @@ import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Reply;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

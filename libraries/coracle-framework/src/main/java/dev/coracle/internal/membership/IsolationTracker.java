@@ -1,10 +1,10 @@
 package dev.coracle.internal.membership;
 
-import dev.coracle.World;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.status.WarningClassifier;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.NodeStatus;
 import dev.coracle.node.RaftNode;
 import dev.coracle.raft.RawNode;

@@ -1,6 +1,5 @@
 package dev.coracle.internal.membership;
 
-import dev.coracle.World;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.base.ProtocolErrorPhrase;
@@ -15,6 +14,7 @@ import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;

@@ -1,6 +1,5 @@
 package dev.coracle.internal.membership;
 
-import dev.coracle.World;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbackFactory;
@@ -8,6 +7,7 @@ import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.ConfState;
 import java.time.Duration;

@@ -1,7 +1,6 @@
 package dev.coracle.internal.membership;
 
 import dev.coracle.StopReason;
-import dev.coracle.World;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
@@ -11,6 +10,7 @@ import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;

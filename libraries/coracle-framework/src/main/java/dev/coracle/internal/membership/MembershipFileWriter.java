@@ -1,6 +1,5 @@
 package dev.coracle.internal.membership;
 
-import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
@@ -13,6 +12,7 @@ import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.StorageException;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;

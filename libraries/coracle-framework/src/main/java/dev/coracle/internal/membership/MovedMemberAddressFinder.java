@@ -1,6 +1,5 @@
 package dev.coracle.internal.membership;
 
-import dev.coracle.World;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.MemberAddressTracker;
@@ -9,6 +8,7 @@ import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.internal.world.World;
 import dev.coracle.raft.RawNode;
 import java.util.ArrayList;
 import java.util.List;

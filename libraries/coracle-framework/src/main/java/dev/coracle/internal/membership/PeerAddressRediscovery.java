@@ -1,6 +1,5 @@
 package dev.coracle.internal.membership;
 
-import dev.coracle.World;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ProtocolErrorPhrase;
@@ -12,6 +11,7 @@ import dev.coracle.internal.local.MembershipAndLeaderTracker;
 import dev.coracle.internal.rpc.StaggeredFailoverCaller;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.internal.world.World;
 import dev.coracle.raft.RawNode;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

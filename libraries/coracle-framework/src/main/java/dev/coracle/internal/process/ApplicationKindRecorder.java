@@ -1,11 +1,11 @@
 package dev.coracle.internal.process;
 
-import dev.coracle.World;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.state.ApplicationKindDetector;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.StorageException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

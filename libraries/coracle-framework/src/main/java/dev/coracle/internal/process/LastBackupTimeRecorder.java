@@ -1,8 +1,6 @@
 package dev.coracle.internal.process;
 
-import dev.coracle.Caller;
 import dev.coracle.Member;
-import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.backup.LastBackupTracker;
 import dev.coracle.internal.base.FrameworkLogging;
@@ -15,6 +13,8 @@ import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.StorageException;
 import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.time.Duration;

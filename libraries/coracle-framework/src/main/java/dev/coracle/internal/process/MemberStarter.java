@@ -1,10 +1,8 @@
 package dev.coracle.internal.process;
 
-import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
-import dev.coracle.World;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ProtocolErrorPhrase;
@@ -21,6 +19,8 @@ import dev.coracle.internal.membership.RootGroupMembershipProtocol;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.world.BlockingWaitUtils;
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.StorageException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,6 +1,5 @@
 package dev.coracle.internal.process;
 
-import dev.coracle.World;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.identity.CopiedDirectoryDetector;
 import dev.coracle.internal.identity.DuplicateClusterDetector;
@@ -10,6 +9,7 @@ import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.membership.MemberRemovalHandler;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.internal.version.MemberVersionTracker;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.StorageObserver;
 import dev.coracle.transport.grpc.Handshake;

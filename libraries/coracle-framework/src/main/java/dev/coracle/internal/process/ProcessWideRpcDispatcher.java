@@ -1,6 +1,5 @@
 package dev.coracle.internal.process;
 
-import dev.coracle.World;
 import dev.coracle.internal.backup.BackupSender;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteReader;
@@ -15,6 +14,7 @@ import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RemoteMemberIdentity;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.version.DataDirectoryDowngradeGuard;
+import dev.coracle.internal.world.World;
 import dev.coracle.transport.grpc.CallHandler;
 import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.nio.charset.StandardCharsets;

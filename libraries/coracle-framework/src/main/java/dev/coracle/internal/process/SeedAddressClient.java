@@ -1,9 +1,7 @@
 package dev.coracle.internal.process;
 
-import dev.coracle.Caller;
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
-import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.directory.ClusterIdentityFile;
@@ -18,6 +16,8 @@ import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.rpc.StaggeredFailoverCaller;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.world.BlockingWaitUtils;
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.World;
 import dev.coracle.transport.grpc.CallException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

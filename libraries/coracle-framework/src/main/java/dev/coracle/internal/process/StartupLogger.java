@@ -1,7 +1,6 @@
 package dev.coracle.internal.process;
 
 import dev.coracle.RaftStatus;
-import dev.coracle.World;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbackFactory;
@@ -11,6 +10,7 @@ import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.status.MemberStatusProvider;
 import dev.coracle.internal.world.GrpcNetworkFactory;
+import dev.coracle.internal.world.World;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -1,6 +1,5 @@
 package dev.coracle.internal.raftify;
 
-import dev.coracle.World;
 import dev.coracle.codec.CodecException;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.directory.DataDirectory;
@@ -10,6 +9,7 @@ import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.local.MembershipAndLeaderTracker;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.internal.world.World;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;

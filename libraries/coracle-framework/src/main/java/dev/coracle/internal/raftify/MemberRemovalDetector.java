@@ -1,13 +1,13 @@
 package dev.coracle.internal.raftify;
 
-import dev.coracle.Caller;
-import dev.coracle.World;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.membership.MemberRemovalHandler;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.World;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.RawNode;
 import java.time.Duration;

@@ -2,7 +2,6 @@ package dev.coracle.internal.raftify;
 
 import dev.coracle.CommandRefusedException;
 import dev.coracle.Member;
-import dev.coracle.World;
 import dev.coracle.codec.InitialRole;
 import dev.coracle.codec.SocketAddresses;
 import dev.coracle.codec.raftify.ChangeConfigArgs;
@@ -39,6 +38,7 @@ import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.internal.status.MemberStatusProvider;
 import dev.coracle.internal.version.CommandVersionGate;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Bytes;

@@ -1,10 +1,8 @@
 package dev.coracle.internal.raftify;
 
-import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
-import dev.coracle.World;
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.InitialRole;
 import dev.coracle.codec.Peers;
@@ -12,6 +10,8 @@ import dev.coracle.codec.SocketAddresses;
 import dev.coracle.codec.raftify.RequestIdResponse;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.world.BlockingWaitUtils;
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.World;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,9 +1,7 @@
 package dev.coracle.internal.raftify;
 
-import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.StartException;
-import dev.coracle.World;
 import dev.coracle.codec.SocketAddresses;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.VoidResult;
@@ -19,6 +17,8 @@ import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.NodeConfig;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.ConfState;

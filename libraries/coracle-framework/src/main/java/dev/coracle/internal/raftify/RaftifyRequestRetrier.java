@@ -1,8 +1,6 @@
 package dev.coracle.internal.raftify;
 
-import dev.coracle.Caller;
 import dev.coracle.StartException;
-import dev.coracle.World;
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.raftify.ChangeConfigArgs;
 import dev.coracle.codec.raftify.ChangeConfigResponse;
@@ -11,6 +9,8 @@ import dev.coracle.codec.raftify.RequestIdArgs;
 import dev.coracle.codec.raftify.RequestIdResponse;
 import dev.coracle.codec.raftify.ResultCode;
 import dev.coracle.internal.rpc.RpcClientUtils;
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeType;

@@ -1,6 +1,5 @@
 package dev.coracle.internal.read;
 
-import dev.coracle.Caller;
 import dev.coracle.Consistency;
 import dev.coracle.Member;
 import dev.coracle.internal.base.ReplyCallbackFactory;
@@ -11,6 +10,7 @@ import dev.coracle.internal.local.MembershipAndLeaderTracker;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.world.Caller;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;

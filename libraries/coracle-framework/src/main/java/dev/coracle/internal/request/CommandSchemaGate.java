@@ -1,6 +1,5 @@
 package dev.coracle.internal.request;
 
-import dev.coracle.Caller;
 import dev.coracle.Codec;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbackFactory;
@@ -18,6 +17,7 @@ import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.world.Caller;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.RawNode;

@@ -1,6 +1,5 @@
 package dev.coracle.internal.request;
 
-import dev.coracle.Caller;
 import dev.coracle.internal.base.GroupMemberIdentity;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbackFactory;
@@ -11,6 +10,7 @@ import dev.coracle.internal.settings.ApplicationState;
 import dev.coracle.internal.settings.CommandAppendPreconditions;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.internal.world.Caller;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import dev.coracle.node.NodeStatus;

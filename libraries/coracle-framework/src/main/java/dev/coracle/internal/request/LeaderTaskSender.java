@@ -1,7 +1,7 @@
 package dev.coracle.internal.request;
 
-import dev.coracle.Caller;
 import dev.coracle.internal.rpc.RpcClientUtils;
+import dev.coracle.internal.world.Caller;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 

@@ -1,13 +1,13 @@
 package dev.coracle.internal.request;
 
-import dev.coracle.Caller;
 import dev.coracle.StartException;
-import dev.coracle.World;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.rpc.StaggeredFailoverCaller;
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;

@@ -2,9 +2,9 @@ package dev.coracle.internal.request;
 
 import dev.coracle.Member;
 import dev.coracle.RequestObserver;
-import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
-import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
 import org.jspecify.annotations.Nullable;

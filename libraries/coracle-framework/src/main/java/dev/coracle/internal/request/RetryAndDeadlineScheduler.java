@@ -1,7 +1,7 @@
 package dev.coracle.internal.request;
 
-import dev.coracle.World;
 import dev.coracle.internal.world.PooledWorker;
+import dev.coracle.internal.world.World;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;

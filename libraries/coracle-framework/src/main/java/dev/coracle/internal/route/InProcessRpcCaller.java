@@ -1,6 +1,6 @@
 package dev.coracle.internal.route;
 
-import dev.coracle.Caller;
+import dev.coracle.internal.world.Caller;
 import dev.coracle.raft.RawNode;
 import dev.coracle.transport.grpc.CallException;
 import dev.coracle.transport.grpc.CallHandler;

@@ -1,11 +1,11 @@
 package dev.coracle.internal.route;
 
-import dev.coracle.Caller;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.internal.world.Caller;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.raft.RawNode;

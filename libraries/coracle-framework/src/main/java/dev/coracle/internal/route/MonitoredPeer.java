@@ -1,9 +1,9 @@
 package dev.coracle.internal.route;
 
-import dev.coracle.Caller;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.rpc.StaggeredFailoverCaller;
+import dev.coracle.internal.world.Caller;
 import dev.coracle.transport.grpc.CallException;
 import java.util.Comparator;
 import java.util.List;
@@ -138,7 +138,7 @@ public final class MonitoredPeer {
         return down;
     }
 
-    boolean wentDownWithin(long nanos, long nowNanos) {
+    public boolean wentDownWithin(long nanos, long nowNanos) {
         return down && nowNanos - downSinceNanos < nanos;
     }
 

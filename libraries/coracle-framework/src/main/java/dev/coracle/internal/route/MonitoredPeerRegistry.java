@@ -1,7 +1,7 @@
 package dev.coracle.internal.route;
 
-import dev.coracle.Caller;
 import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.internal.world.Caller;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package dev.coracle.internal.route;
 
-import dev.coracle.Caller;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.rpc.RpcClientUtils;
+import dev.coracle.internal.world.Caller;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -12,9 +12,9 @@ public final class RequestTargetMember {
 
     record Report(MemberList list, long askedNanos) {}
 
-    final MonitoredPeer peer;
-    final Caller caller;
-    final long clusterId;
+    public final MonitoredPeer peer;
+    public final Caller caller;
+    public final long clusterId;
 
     private final RequestClockAndTimeouts sender;
 
@@ -30,7 +30,7 @@ public final class RequestTargetMember {
      */
     private long nextAskNanos;
 
-    RequestTargetMember(RequestClockAndTimeouts sender, MonitoredPeer peer, Caller caller, long clusterId) {
+    public RequestTargetMember(RequestClockAndTimeouts sender, MonitoredPeer peer, Caller caller, long clusterId) {
         this.sender = sender;
         this.peer = peer;
         this.caller = caller;

@@ -1,5 +1,6 @@
 package dev.coracle.internal.rpc;
 
+import dev.coracle.internal.hosts.client.GroupLocations;
 import java.util.Arrays;
 
 /** The types of RPC that a member serves. The numbers are part of the wire format. See also {@link ReceiverIdCheck}. */

@@ -1,8 +1,8 @@
 package dev.coracle.internal.rpc;
 
-import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.world.Caller;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

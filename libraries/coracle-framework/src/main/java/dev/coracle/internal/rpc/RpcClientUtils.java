@@ -1,9 +1,9 @@
 package dev.coracle.internal.rpc;
 
-import dev.coracle.Caller;
 import dev.coracle.internal.base.ProtocolErrorPhrase;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.world.Caller;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
 import dev.coracle.transport.grpc.CallException;

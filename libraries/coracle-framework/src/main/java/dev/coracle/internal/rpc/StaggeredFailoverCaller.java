@@ -1,6 +1,6 @@
 package dev.coracle.internal.rpc;
 
-import dev.coracle.World;
+import dev.coracle.internal.world.World;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

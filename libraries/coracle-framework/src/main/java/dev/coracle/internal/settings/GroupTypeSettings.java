@@ -2,7 +2,7 @@ package dev.coracle.internal.settings;
 
 import dev.coracle.RaftListener;
 import dev.coracle.StateMachine;
-import dev.coracle.World;
+import dev.coracle.internal.world.World;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiFunction;

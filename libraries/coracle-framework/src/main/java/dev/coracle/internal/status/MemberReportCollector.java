@@ -1,13 +1,13 @@
 package dev.coracle.internal.status;
 
-import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.RaftStatus;
-import dev.coracle.World;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Reply;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,5 @@
 package dev.coracle.internal.status;
 
-import dev.coracle.Caller;
 import dev.coracle.GroupCounts;
 import dev.coracle.Heap;
 import dev.coracle.Member;
@@ -15,6 +14,7 @@ import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.ReceiverIdCheck;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.world.Caller;
 import dev.coracle.node.Vitals;
 import dev.coracle.transport.grpc.CallException;
 import java.time.Duration;

@@ -4,6 +4,7 @@ import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.StopCheck;
 import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.hosts.status.HostStatusRpc;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

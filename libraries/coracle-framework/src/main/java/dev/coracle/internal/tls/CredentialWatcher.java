@@ -1,6 +1,6 @@
 package dev.coracle.internal.tls;
 
-import dev.coracle.World;
+import dev.coracle.internal.world.World;
 import java.util.concurrent.TimeUnit;
 
 /**

@@ -1,7 +1,7 @@
 package dev.coracle.internal.tls;
 
-import dev.coracle.World;
 import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.transport.grpc.Verdict;

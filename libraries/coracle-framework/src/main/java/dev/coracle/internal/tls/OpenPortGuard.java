@@ -1,9 +1,9 @@
 package dev.coracle.internal.tls;
 
-import dev.coracle.World;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.world.GrpcNetworkFactory;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.transport.HostPort;
 import io.grpc.ChoiceServerCredentials;
 import io.grpc.InsecureServerCredentials;

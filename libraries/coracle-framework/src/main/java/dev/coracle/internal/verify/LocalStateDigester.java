@@ -1,7 +1,6 @@
 package dev.coracle.internal.verify;
 
 import dev.coracle.StateMachine;
-import dev.coracle.World;
 import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.MemberLogger;
@@ -11,6 +10,7 @@ import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.RunningCommandTracker;
 import dev.coracle.internal.state.SnapshotCaptureLock;
 import dev.coracle.internal.state.StateMachineSnapshotter;
+import dev.coracle.internal.world.World;
 import java.util.ConcurrentModificationException;
 import java.util.List;
 import java.util.Optional;

@@ -1,12 +1,12 @@
 package dev.coracle.internal.version;
 
-import dev.coracle.World;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import java.util.concurrent.atomic.AtomicBoolean;

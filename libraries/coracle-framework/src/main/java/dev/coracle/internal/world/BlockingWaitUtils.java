@@ -2,7 +2,6 @@ package dev.coracle.internal.world;
 
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
-import dev.coracle.World;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 

@@ -1,6 +1,5 @@
 package dev.coracle.internal.world;
 
-import dev.coracle.World;
 import dev.coracle.node.transport.DaemonThreadFactory;
 import java.util.ArrayList;
 import java.util.concurrent.Executor;

@@ -1,6 +1,5 @@
 package dev.coracle.internal.world;
 
-import dev.coracle.World;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.node.text.LogText;
 import java.util.concurrent.ThreadFactory;

@@ -1,8 +1,5 @@
 package dev.coracle.internal.world;
 
-import dev.coracle.Caller;
-import dev.coracle.Network;
-import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.node.SnapshotStore;

@@ -1,6 +1,5 @@
 package dev.coracle.internal.world;
 
-import dev.coracle.World;
 import dev.coracle.node.Agent;
 import dev.coracle.node.Clock;
 import dev.coracle.node.host.SharedThreadPools;

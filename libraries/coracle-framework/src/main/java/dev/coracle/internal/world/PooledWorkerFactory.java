@@ -1,7 +1,6 @@
 package dev.coracle.internal.world;
 
 import dev.coracle.Heap;
-import dev.coracle.World;
 import dev.coracle.node.Clock;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.NodeConfig;

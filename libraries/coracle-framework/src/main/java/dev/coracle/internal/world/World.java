@@ -1,9 +1,10 @@
 package dev.coracle.internal.world;
 
+import dev.coracle.ClusterKind;
+import dev.coracle.Heap;
+import dev.coracle.RaftBuilder;
+import dev.coracle.StateMachine;
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.world.GrpcNetworkFactory;
-import dev.coracle.internal.world.PlatformThreadWorkerFactory;
-import dev.coracle.internal.world.SystemClockSource;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Disk;
 import dev.coracle.node.FileDisk;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.Cluster;
 import dev.coracle.Codec;
 import dev.coracle.RaftClient;
-import dev.coracle.World;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.node.NodeConfig;
 import dev.coracle.node.RaftNode;

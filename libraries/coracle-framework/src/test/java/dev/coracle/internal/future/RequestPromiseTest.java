@@ -3,7 +3,7 @@ package dev.coracle.internal.future;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.coracle.World;
+import dev.coracle.internal.world.World;
 import dev.coracle.testsupport.Await;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;

@@ -2,18 +2,18 @@ package dev.coracle.internal.identity;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.Caller;
 import dev.coracle.Cluster;
 import dev.coracle.Codec;
 import dev.coracle.Journal;
-import dev.coracle.Network;
-import dev.coracle.World;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.identity.BootstrapDiscovery.Outcome;
 import dev.coracle.internal.identity.BootstrapProbeResult.Configuration;
 import dev.coracle.internal.identity.BootstrapProbeResult.Founder;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.Network;
+import dev.coracle.internal.world.World;
 import dev.coracle.transport.grpc.CallException;
 import io.grpc.ChannelCredentials;
 import java.io.IOException;

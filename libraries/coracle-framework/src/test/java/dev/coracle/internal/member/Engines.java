@@ -2,8 +2,8 @@ package dev.coracle.internal.member;
 
 import dev.coracle.Internals;
 import dev.coracle.Raft;
-import dev.coracle.World;
 import dev.coracle.internal.local.MemberLifecycle;
+import dev.coracle.internal.world.World;
 
 /** Shows tests in other packages the resources of a member. */
 public final class Engines {

@@ -2,7 +2,7 @@ package dev.coracle.internal.request;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.World;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.transport.FlushBatcher;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,16 +2,16 @@ package dev.coracle.internal.route;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.Caller;
 import dev.coracle.Codec;
 import dev.coracle.Consistency;
 import dev.coracle.codec.EtcdConfChangeCodec;
 import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.catalogue.ImmutableGroupProperties;
-import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.command.ProposeTask;
 import dev.coracle.internal.command.QueryTask;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.ImmutableGroupProperties;
+import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
+import dev.coracle.internal.hosts.client.GroupLeaderHostLocator;
 import dev.coracle.internal.records.ClientSchema;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTask;
@@ -23,6 +23,7 @@ import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.rpc.RpcClientUtils;
+import dev.coracle.internal.world.Caller;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import dev.coracle.node.MemoryLogStore;
@@ -68,7 +69,7 @@ class RemoteRequestRouterTest {
     private final LeaderRequestRouter route = new RemoteRequestRouter(
             hosts.peers.sender,
             hosts,
-            hosts.parked,
+            hosts.retries(),
             ResultDecoder.AT_ONCE,
             RemoteRequestRouter.Limit.NONE,
             ClientSchema.NONE);
@@ -87,6 +88,10 @@ class RemoteRequestRouterTest {
             super("group", peers.sender, new RequestRetryQueue());
             this.peers = peers;
             onLeader(1);
+        }
+
+        RequestRetryQueue retries() {
+            return parked;
         }
 
         @Override

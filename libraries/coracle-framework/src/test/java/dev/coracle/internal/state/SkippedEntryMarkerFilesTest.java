@@ -2,8 +2,8 @@ package dev.coracle.internal.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.World;
 import dev.coracle.internal.settings.LogEntryToSkip;
+import dev.coracle.internal.world.World;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -8,6 +8,7 @@ import dev.coracle.Heap;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.StopCheck;
+import dev.coracle.internal.hosts.status.HostStatusRpc;
 import dev.coracle.node.Vitals;
 import java.io.IOException;
 import java.time.Duration;

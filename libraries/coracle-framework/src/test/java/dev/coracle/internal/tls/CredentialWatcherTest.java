@@ -3,8 +3,8 @@ package dev.coracle.internal.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.TlsFixtures;
-import dev.coracle.World;
 import dev.coracle.internal.world.SystemClockSource;
+import dev.coracle.internal.world.World;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Queue;

@@ -2,9 +2,7 @@ package dev.coracle.internal.version;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.Caller;
 import dev.coracle.Member;
-import dev.coracle.World;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
@@ -12,6 +10,8 @@ import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.World;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;

@@ -2,7 +2,6 @@ package dev.coracle.internal.world;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.World;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;

@@ -2,7 +2,6 @@ package dev.coracle.internal.world;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.World;
 import dev.coracle.codec.EtcdConfChangeCodec;
 import dev.coracle.node.Failure;
 import dev.coracle.node.FileDisk;

@@ -2,7 +2,6 @@ package dev.coracle.internal.world;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.World;
 import dev.coracle.internal.world.PooledHosts.Replica;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;

@@ -11,7 +11,7 @@ final class BankBugs {
     static final Mutant MISSED_GROUP = new Mutant(
             "a backup misses a group that is created meanwhile",
             "BACKUP_COMPLETE",
-            "internal/backup/ConsistentBackupWriter.java",
+            "internal/hosts/backup/ConsistentBackupWriter.java",
             "return selection.headOf(catalogue);",
             "return selection.headOf(catalogue.deleted() == first.deleted() ? first : catalogue);");
 

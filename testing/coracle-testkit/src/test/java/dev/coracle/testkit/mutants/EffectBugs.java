@@ -57,7 +57,7 @@ final class EffectBugs {
             new Mutant(
                     "a backup leaves out the entries before the mark",
                     "MESSAGES_APPLY_ONCE",
-                    "internal/backup/ConsistentBackupSender.java",
+                    "internal/hosts/backup/ConsistentBackupSender.java",
                     "part.last = last.getAsLong();",
                     ""),
             new Mutant(

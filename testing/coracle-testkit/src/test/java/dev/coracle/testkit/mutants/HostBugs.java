@@ -57,13 +57,13 @@ final class HostBugs {
             new Mutant(
                     "a client has one route for all groups of a type",
                     "REQUESTS_REACH_THEIR_GROUP",
-                    "internal/client/GroupRouteCache.java",
+                    "internal/hosts/client/GroupRouteCache.java",
                     "current(expected, type.template().maxEntryBytes, traces, known -> false)",
                     "groups.computeIfAbsent(new ExpectedGroupDescriptor(type.name(), type.name(), type.template().kind, set, shards), same -> newGroup(expected, type.template().maxEntryBytes, traces))"),
             new Mutant(
                     "a client repeats a command whose connection broke",
                     "CERTAINTY",
-                    "internal/route/GroupLeaderHostLocator.java",
+                    "internal/hosts/client/GroupLeaderHostLocator.java",
                     "RpcClientUtils.leaderFailure(error, host).kind()",
                     "Failure.Kind.NO_LEADER"),
             new Mutant(

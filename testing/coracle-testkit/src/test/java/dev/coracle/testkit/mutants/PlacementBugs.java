@@ -15,7 +15,7 @@ final class PlacementBugs {
             new Mutant(
                     "a replica that returns to a host has its old id",
                     "NUMBERS_USED_ONCE",
-                    "internal/catalogue/GroupCatalogueCommandApplier.java",
+                    "internal/hosts/catalogue/GroupCatalogueCommandApplier.java",
                     "new ReplicaMetadata((long) additions << Integer.SIZE | host,",
                     "new ReplicaMetadata(assignment == null ? (long) additions << Integer.SIZE | host : host,"),
             new Mutant(
@@ -81,13 +81,13 @@ final class PlacementBugs {
             new Mutant(
                     "a name is free as soon as its group is deleted",
                     "ENDED_GROUPS_ARE_SILENT",
-                    "internal/catalogue/DeletedGroupRecords.java",
+                    "internal/hosts/catalogue/DeletedGroupRecords.java",
                     "next.values().removeIf(PendingGroupDeletion::isComplete);",
                     "next.clear();"),
             new Mutant(
                     "a client follows its name to a successor",
                     "SUCCESSORS_ARE_APART",
-                    "internal/client/ClientGroupLocator.java",
+                    "internal/hosts/client/ClientGroupLocator.java",
                     "first = earliest != null && earliest.rootId == rootId ? earliest : place;",
                     ""),
             new Mutant(

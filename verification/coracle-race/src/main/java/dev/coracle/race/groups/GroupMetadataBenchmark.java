@@ -1,12 +1,12 @@
 package dev.coracle.race.groups;
 
-import dev.coracle.internal.catalogue.GroupCatalogue;
-import dev.coracle.internal.catalogue.GroupCatalogueCommand;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupDeclaration;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.catalogue.GroupMetadataMap;
-import dev.coracle.internal.catalogue.ImmutableGroupProperties;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogue;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.GroupMetadataMap;
+import dev.coracle.internal.hosts.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.hosts.planner.HostPlacementInfo;
 import dev.coracle.internal.hosts.planner.HostResourceReport;
 import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;

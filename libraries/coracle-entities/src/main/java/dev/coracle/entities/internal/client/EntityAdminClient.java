@@ -1,6 +1,5 @@
 package dev.coracle.entities.internal.client;
 
-import dev.coracle.effects.DecidingStateMachine.Mode;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.EntityReport;
 import dev.coracle.entities.MigrationReport;
@@ -14,6 +13,7 @@ import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.json.ExportLineJsonMapper;
 import dev.coracle.entities.internal.schema.EntityValueCodec;
+import dev.coracle.internal.extension.DecidingStateMachine.Mode;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;

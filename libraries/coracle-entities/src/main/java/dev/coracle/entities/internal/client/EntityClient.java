@@ -1,7 +1,6 @@
 package dev.coracle.entities.internal.client;
 
 import dev.coracle.Consistency;
-import dev.coracle.effects.DecidingStateMachine.Mode;
 import dev.coracle.effects.Once;
 import dev.coracle.entities.Command;
 import dev.coracle.entities.Entities;
@@ -17,6 +16,7 @@ import dev.coracle.entities.internal.schema.RecordBytecode;
 import dev.coracle.entities.internal.schema.SchemaVersion;
 import dev.coracle.entities.internal.schema.StateField;
 import dev.coracle.entities.internal.schema.VersionedCodec;
+import dev.coracle.internal.extension.DecidingStateMachine.Mode;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;

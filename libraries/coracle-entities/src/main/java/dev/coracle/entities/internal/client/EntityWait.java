@@ -1,10 +1,10 @@
 package dev.coracle.entities.internal.client;
 
 import dev.coracle.RaftException;
-import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
+import dev.coracle.internal.extension.DecidingStateMachine;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Function;

@@ -1,13 +1,13 @@
 package dev.coracle.entities.internal.client;
 
 import dev.coracle.HostClient;
-import dev.coracle.effects.DecidingStateMachine.Mode;
 import dev.coracle.entities.internal.format.ExportImportRequest;
 import dev.coracle.entities.internal.format.ExportImportRequest.Status;
 import dev.coracle.entities.internal.format.ExportImportRequest.Step;
 import dev.coracle.entities.internal.format.ShardFence;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
+import dev.coracle.internal.extension.DecidingStateMachine.Mode;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Function;

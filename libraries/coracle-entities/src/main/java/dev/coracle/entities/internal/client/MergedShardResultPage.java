@@ -1,10 +1,10 @@
 package dev.coracle.entities.internal.client;
 
-import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.Page;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.format.ShardRowPage;
+import dev.coracle.internal.extension.DecidingStateMachine;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;

@@ -1,10 +1,10 @@
 package dev.coracle.entities.internal.client;
 
 import dev.coracle.RaftException;
-import dev.coracle.effects.DecidingStateMachine.Mode;
 import dev.coracle.entities.MigrationReport;
 import dev.coracle.entities.internal.format.MigrationProgress;
 import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.internal.extension.DecidingStateMachine.Mode;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;

@@ -1,8 +1,8 @@
 package dev.coracle.entities.internal.leader;
 
-import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.internal.format.ShardCountersAndCursors;
 import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
+import dev.coracle.internal.extension.DecidingStateMachine;
 import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.Map;

@@ -1,7 +1,6 @@
 package dev.coracle.entities.internal.leader;
 
 import dev.coracle.RequestObserver;
-import dev.coracle.effects.DecidingStateMachine.Environment;
 import dev.coracle.entities.Command;
 import dev.coracle.entities.TaskAttempt;
 import dev.coracle.entities.TaskHandler;
@@ -12,6 +11,7 @@ import dev.coracle.entities.internal.format.StoredTask;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.TaskDefinition;
 import dev.coracle.entities.internal.services.TaskConcurrencyLimit;
+import dev.coracle.internal.extension.DecidingStateMachine.Environment;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;

@@ -2,10 +2,10 @@ package dev.coracle.entities.internal.leader;
 
 import static dev.coracle.entities.internal.leader.ScanCapacity.MAX_ACTIVE;
 
-import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.internal.format.FieldSearch;
 import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.internal.command.EntityReadCounters;
+import dev.coracle.internal.extension.DecidingStateMachine;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,6 +1,5 @@
 package dev.coracle.entities.internal.leader;
 
-import dev.coracle.effects.DecidingStateMachine.Turn;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.EntityStringValidator;
@@ -19,6 +18,7 @@ import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.TaskDefinition;
 import dev.coracle.entities.internal.schema.VersionedCodec;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
+import dev.coracle.internal.extension.DecidingStateMachine.Turn;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

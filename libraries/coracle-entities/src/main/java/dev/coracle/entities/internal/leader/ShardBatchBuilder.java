@@ -1,6 +1,5 @@
 package dev.coracle.entities.internal.leader;
 
-import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.RowValueFormats;
@@ -12,6 +11,7 @@ import dev.coracle.entities.internal.rule.EntityHandlerRunner;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
+import dev.coracle.internal.extension.DecidingStateMachine;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;

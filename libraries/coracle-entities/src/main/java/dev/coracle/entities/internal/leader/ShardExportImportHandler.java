@@ -1,6 +1,5 @@
 package dev.coracle.entities.internal.leader;
 
-import dev.coracle.effects.DecidingStateMachine.Turn;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.ExportImportRequest;
 import dev.coracle.entities.internal.format.Letter;
@@ -14,6 +13,7 @@ import dev.coracle.entities.internal.format.ShardRowPage;
 import dev.coracle.entities.internal.schema.SchemaVersion;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
+import dev.coracle.internal.extension.DecidingStateMachine.Turn;
 import java.io.UncheckedIOException;
 import java.util.Map;
 import java.util.stream.Collectors;

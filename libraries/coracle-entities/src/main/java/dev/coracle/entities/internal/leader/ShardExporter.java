@@ -1,6 +1,5 @@
 package dev.coracle.entities.internal.leader;
 
-import dev.coracle.effects.DecidingStateMachine.Turn;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.ExportImportRequest.Step;
@@ -17,6 +16,7 @@ import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.TableSchema;
 import dev.coracle.entities.internal.schema.VersionedCodec;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
+import dev.coracle.internal.extension.DecidingStateMachine.Turn;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;

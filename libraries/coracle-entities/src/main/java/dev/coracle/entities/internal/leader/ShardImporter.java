@@ -1,6 +1,5 @@
 package dev.coracle.entities.internal.leader;
 
-import dev.coracle.effects.DecidingStateMachine.Turn;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.EntityStringValidator;
@@ -18,6 +17,7 @@ import dev.coracle.entities.internal.schema.SchemaVersion;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.TableSchema;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
+import dev.coracle.internal.extension.DecidingStateMachine.Turn;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;

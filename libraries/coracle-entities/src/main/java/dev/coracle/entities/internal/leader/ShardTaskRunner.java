@@ -1,7 +1,5 @@
 package dev.coracle.entities.internal.leader;
 
-import dev.coracle.effects.DecidingStateMachine.Environment;
-import dev.coracle.effects.DecidingStateMachine.Turn;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.TaskHandler;
 import dev.coracle.entities.internal.format.Batch;
@@ -14,6 +12,8 @@ import dev.coracle.entities.internal.schema.TaskDefinition;
 import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import dev.coracle.entities.internal.services.TaskConcurrencyLimit;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
+import dev.coracle.internal.extension.DecidingStateMachine.Environment;
+import dev.coracle.internal.extension.DecidingStateMachine.Turn;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;

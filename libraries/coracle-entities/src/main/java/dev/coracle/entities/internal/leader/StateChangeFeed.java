@@ -1,10 +1,10 @@
 package dev.coracle.entities.internal.leader;
 
-import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.ChangePoll;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.ShardResponse;
+import dev.coracle.internal.extension.DecidingStateMachine;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

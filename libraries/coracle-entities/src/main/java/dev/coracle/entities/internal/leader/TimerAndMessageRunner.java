@@ -1,6 +1,5 @@
 package dev.coracle.entities.internal.leader;
 
-import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.RequestFailureReason;
@@ -8,6 +7,7 @@ import dev.coracle.entities.internal.format.ShardCountersAndCursors;
 import dev.coracle.entities.internal.rule.CommandChangeBuffer;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
+import dev.coracle.internal.extension.DecidingStateMachine;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

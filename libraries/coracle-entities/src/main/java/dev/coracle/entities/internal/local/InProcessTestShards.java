@@ -1,7 +1,6 @@
 package dev.coracle.entities.internal.local;
 
 import dev.coracle.RaftException;
-import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.RecordingEffects;
 import dev.coracle.effects.Returned;
 import dev.coracle.effects.Topic;
@@ -15,6 +14,7 @@ import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import dev.coracle.entities.internal.services.UnitTestShardEnvironment;
 import dev.coracle.entities.internal.shard.InMemoryShard;
+import dev.coracle.internal.extension.DecidingStateMachine;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;

@@ -1,6 +1,5 @@
 package dev.coracle.entities.internal.rule;
 
-import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.Command;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.Query;
@@ -17,6 +16,7 @@ import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.VersionedCodec;
 import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
+import dev.coracle.internal.extension.DecidingStateMachine;
 import dev.coracle.node.text.LogText;
 import java.util.Optional;
 import java.util.UUID;

@@ -1,9 +1,9 @@
 package dev.coracle.entities.internal.schema;
 
 import dev.coracle.Codec;
-import dev.coracle.effects.SchemaRecordingStateMachine.SchemaStore;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.SchemaHistory;
+import dev.coracle.internal.extension.SchemaRecordingStateMachine.SchemaStore;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;

@@ -1,9 +1,9 @@
 package dev.coracle.entities.internal.schema;
 
-import dev.coracle.effects.SchemaRecordingStateMachine.SchemaStore;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.internal.format.EventSchemaHistory;
 import dev.coracle.entities.internal.format.SchemaTaggedValue;
+import dev.coracle.internal.extension.SchemaRecordingStateMachine.SchemaStore;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

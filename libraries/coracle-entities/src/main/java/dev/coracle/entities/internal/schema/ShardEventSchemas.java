@@ -1,6 +1,5 @@
 package dev.coracle.entities.internal.schema;
 
-import dev.coracle.effects.SchemaRecordingStateMachine.SchemaStore;
 import dev.coracle.effects.Topic;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.Batch;
@@ -9,6 +8,7 @@ import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.SchemaHistory.Entry;
 import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import dev.coracle.entities.internal.rows.RowSource;
+import dev.coracle.internal.extension.SchemaRecordingStateMachine.SchemaStore;
 import dev.coracle.internal.records.WrappedRecordCodecs;
 import java.util.ArrayList;
 import java.util.HashMap;

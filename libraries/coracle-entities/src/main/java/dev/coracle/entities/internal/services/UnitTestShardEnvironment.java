@@ -1,6 +1,6 @@
 package dev.coracle.entities.internal.services;
 
-import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.internal.extension.DecidingStateMachine;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;

@@ -2,7 +2,6 @@ package dev.coracle.entities.internal.shard;
 
 import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
-import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.Effects;
 import dev.coracle.effects.Recipient;
 import dev.coracle.effects.Topic;
@@ -30,6 +29,7 @@ import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import dev.coracle.entities.internal.services.UnitTestShardEnvironment;
+import dev.coracle.internal.extension.DecidingStateMachine;
 import dev.coracle.raft.Check;
 import java.time.Duration;
 import java.util.ArrayList;

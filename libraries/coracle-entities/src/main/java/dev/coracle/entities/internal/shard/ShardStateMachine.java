@@ -1,11 +1,9 @@
 package dev.coracle.entities.internal.shard;
 
 import dev.coracle.QueryableStateMachine;
-import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.Effects;
 import dev.coracle.effects.Recipient;
 import dev.coracle.effects.Returned;
-import dev.coracle.effects.SchemaRecordingStateMachine;
 import dev.coracle.effects.Topic;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.Refusal;
@@ -18,6 +16,8 @@ import dev.coracle.entities.internal.format.ShardFence;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.internal.command.EntityShardHooks;
+import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.extension.SchemaRecordingStateMachine;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

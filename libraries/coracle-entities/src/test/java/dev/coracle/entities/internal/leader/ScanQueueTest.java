@@ -3,7 +3,6 @@ package dev.coracle.entities.internal.leader;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.RaftException;
-import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.FieldSearch;
 import dev.coracle.entities.internal.format.RowKeys;
@@ -15,6 +14,7 @@ import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.internal.shard.ShardAccess;
 import dev.coracle.entities.reads.Orders;
 import dev.coracle.internal.command.EntityReadCounters;
+import dev.coracle.internal.extension.DecidingStateMachine;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

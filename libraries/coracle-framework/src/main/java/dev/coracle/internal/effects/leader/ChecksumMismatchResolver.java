@@ -1,6 +1,5 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.Caller;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -13,6 +12,7 @@ import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.world.Caller;
 import dev.coracle.node.Reply;
 import java.time.Duration;
 import java.util.Objects;

@@ -1,6 +1,5 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.Caller;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -11,6 +10,7 @@ import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.world.Caller;
 import dev.coracle.raft.RawNode;
 import java.time.Duration;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.internal.local.GroupAddressBook;
+import dev.coracle.internal.world.Caller;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

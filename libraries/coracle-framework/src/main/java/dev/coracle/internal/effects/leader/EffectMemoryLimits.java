@@ -2,8 +2,8 @@ package dev.coracle.internal.effects.leader;
 
 import dev.coracle.Heap;
 import dev.coracle.Usage;
-import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.extension.DecidingStateMachine;
 import dev.coracle.internal.settings.GroupResourceBudgets.EffectBudget;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.node.transport.ByteBudget;

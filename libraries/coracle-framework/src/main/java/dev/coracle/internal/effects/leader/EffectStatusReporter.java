@@ -1,13 +1,13 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.effects.DecidingStateMachine;
-import dev.coracle.effects.DecidingStateMachine.StoredWork;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.effects.Gap;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.EventSourceIdentity;
 import dev.coracle.internal.effects.state.OutboxQueueId;
+import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.extension.DecidingStateMachine.StoredWork;
 import dev.coracle.node.Failure;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.World;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.world.PooledWorker;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.util.function.Consumer;

@@ -1,10 +1,10 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.effects.EffectId;
+import dev.coracle.internal.base.GroupNames;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.effects.state.PendingEffect;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.coracle.internal.effects.leader;
 
+import dev.coracle.internal.base.GroupNames;
 import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
 import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.effects.state.EffectState;

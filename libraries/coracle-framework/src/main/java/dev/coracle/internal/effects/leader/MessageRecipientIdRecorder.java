@@ -1,16 +1,16 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.effects.EffectId;
+import dev.coracle.internal.base.GroupNames;
 import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
 import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.MessagePayload;
 import dev.coracle.internal.effects.state.OutboxQueueId;
 import dev.coracle.internal.effects.state.RecipientNameBinding;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.node.Reply;
 import java.util.List;

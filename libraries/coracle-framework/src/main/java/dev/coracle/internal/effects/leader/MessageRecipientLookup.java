@@ -1,7 +1,7 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;

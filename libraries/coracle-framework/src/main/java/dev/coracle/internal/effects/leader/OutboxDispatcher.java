@@ -2,12 +2,12 @@ package dev.coracle.internal.effects.leader;
 
 import dev.coracle.effects.EffectId;
 import dev.coracle.internal.base.MemberLogger;
-import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
 import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.MessagePayload;
 import dev.coracle.internal.effects.state.OutboxQueueId;
 import dev.coracle.internal.effects.state.PendingEffect;
+import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.node.Failure;
 import java.util.HashMap;
 import java.util.HashSet;

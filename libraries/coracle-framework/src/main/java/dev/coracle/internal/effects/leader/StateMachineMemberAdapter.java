@@ -1,7 +1,7 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.RequestObserver;
-import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.internal.extension.DecidingStateMachine;
 import dev.coracle.internal.settings.MemberConfiguration;
 import java.util.Optional;
 import java.util.UUID;

@@ -1,7 +1,7 @@
 package dev.coracle.internal.effects.state;
 
 import dev.coracle.effects.EffectId;
-import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.base.GroupNames;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,7 +1,5 @@
 package dev.coracle.internal.hosts.admin;
 
-import dev.coracle.Caller;
-import dev.coracle.World;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.hosts.replicas.GroupTypeRegistry;
 import dev.coracle.internal.hosts.replicas.HostWideReplicaStorage;
@@ -9,6 +7,8 @@ import dev.coracle.internal.hosts.replicas.LocalReplicaRegistry;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.GroupAddressBook;
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.World;
 import java.util.SplittableRandom;
 
 /** The components of a host that create, delete, repair, recover and restore groups. Each is thread-safe. */

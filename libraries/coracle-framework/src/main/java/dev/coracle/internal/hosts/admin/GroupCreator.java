@@ -2,12 +2,12 @@ package dev.coracle.internal.hosts.admin;
 
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.DesiredGroupHosts;
-import dev.coracle.internal.catalogue.GroupCatalogueCommand;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupDeclaration;
-import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.command.AwaitLeaderTask;
+import dev.coracle.internal.hosts.catalogue.DesiredGroupHosts;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import dev.coracle.internal.hosts.planner.PlacementPlanner;
 import dev.coracle.internal.hosts.replicas.GroupTypeRegistry;

@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.admin;
 
 import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTask;

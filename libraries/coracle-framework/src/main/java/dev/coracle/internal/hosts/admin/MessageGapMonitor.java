@@ -2,8 +2,8 @@ package dev.coracle.internal.hosts.admin;
 
 import dev.coracle.effects.GapReport;
 import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.node.Reply;
 import java.util.Objects;

@@ -1,10 +1,10 @@
 package dev.coracle.internal.hosts.admin;
 
+import dev.coracle.internal.base.GroupNames;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupDeclaration;
-import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.catalogue.ImmutableGroupProperties;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
+import dev.coracle.internal.hosts.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import dev.coracle.internal.hosts.replicas.GroupTypeRegistry;
 

@@ -1,10 +1,10 @@
 package dev.coracle.internal.hosts.admin;
 
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.base.GroupNames;
 import dev.coracle.internal.effects.leader.EffectQueryTask;
 import dev.coracle.internal.effects.state.MessagePayload;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,16 +1,16 @@
 package dev.coracle.internal.hosts.admin;
 
-import dev.coracle.internal.backup.RestoreStep;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.GroupCatalogueCommand;
-import dev.coracle.internal.catalogue.GroupCatalogueCommand.Found;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupDeclaration;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.catalogue.GroupRestorePlan;
-import dev.coracle.internal.catalogue.RestoreSourceReplica;
 import dev.coracle.internal.directory.ClusterIds;
+import dev.coracle.internal.hosts.backup.RestoreStep;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Found;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.GroupRestorePlan;
+import dev.coracle.internal.hosts.catalogue.RestoreSourceReplica;
 import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import dev.coracle.internal.hosts.planner.PlacementPlanner;
 import dev.coracle.internal.hosts.replicas.GroupTypeRegistry;

@@ -1,22 +1,22 @@
 package dev.coracle.internal.hosts.admin;
 
-import dev.coracle.World;
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.EtcdCodec;
 import dev.coracle.internal.backup.ChecksummedLogRangeFinder;
-import dev.coracle.internal.backup.RestoreStep;
 import dev.coracle.internal.backup.RestoredLogSummary;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.backup.RestoreStep;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.replicas.HostWideReplicaStorage;
 import dev.coracle.internal.hosts.replicas.LocalReplicaRegistry;
 import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.internal.records.WriterSchema;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.Reply;
 import dev.coracle.node.SnapshotStore;

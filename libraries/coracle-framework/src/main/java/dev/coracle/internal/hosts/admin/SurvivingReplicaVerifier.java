@@ -1,14 +1,14 @@
 package dev.coracle.internal.hosts.admin;
 
-import dev.coracle.World;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.replicas.HostWideReplicaStorage;
 import dev.coracle.internal.hosts.replicas.LocalReplicaRegistry;
 import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
 import dev.coracle.internal.hosts.replicas.ReplicaRecoveryInfo;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
+import dev.coracle.internal.world.World;
 import dev.coracle.raft.EntryId;
 import java.util.Map;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.backup;
 
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Set;

@@ -1,6 +1,6 @@
 package dev.coracle.internal.hosts.backup;
 
-import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,5 +1,6 @@
 package dev.coracle.internal.hosts.backup;
 
+import dev.coracle.internal.backup.BackupHeader;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;

@@ -1,7 +1,10 @@
 package dev.coracle.internal.hosts.backup;
 
-import dev.coracle.World;
 import dev.coracle.codec.EtcdCodec;
+import dev.coracle.internal.backup.BackupSchemaEntry;
+import dev.coracle.internal.backup.BackupSender;
+import dev.coracle.internal.backup.BackupSource;
+import dev.coracle.internal.backup.VersionRaisingSnapshotSource;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -9,6 +12,7 @@ import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.LogRetentionHolds;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;

@@ -1,6 +1,7 @@
 package dev.coracle.internal.hosts.backup;
 
 import dev.coracle.effects.EffectId;
+import dev.coracle.internal.backup.BackupSource;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.effects.leader.MessageRecipientIdRecorder;
 import dev.coracle.internal.effects.leader.OutboxAdminRequestHandler;

@@ -2,7 +2,7 @@ package dev.coracle.internal.hosts.backup;
 
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import java.util.Arrays;
 
 /** A host's response to a request for the catalogue of groups. */

@@ -2,29 +2,36 @@ package dev.coracle.internal.hosts.backup;
 
 import dev.coracle.StartException;
 import dev.coracle.StoreRevisions;
-import dev.coracle.World;
 import dev.coracle.effects.LastEvent;
+import dev.coracle.internal.backup.BackupHeader;
+import dev.coracle.internal.backup.ChecksummedLogRangeFinder;
+import dev.coracle.internal.backup.GroupBackupFormat;
+import dev.coracle.internal.backup.PostRestoreRevisionEntryBuilder;
+import dev.coracle.internal.backup.ReleasePolicy;
+import dev.coracle.internal.backup.RestoredGroupLogWriter;
+import dev.coracle.internal.backup.RestoredLogSummary;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.catalogue.GroupCatalogue;
-import dev.coracle.internal.catalogue.GroupCatalogueCommand;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupDeclaration;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.catalogue.ImmutableGroupProperties;
-import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.checkpoint.CheckpointDirectories;
 import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.directory.CodecSchemaFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.VerifiedLogRangeFile;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogue;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.ImmutableGroupProperties;
+import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.state.ClientSessionTable;
 import dev.coracle.internal.state.ConfChangeContextCodec;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.SnapshotHeader;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Agent;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.SnapshotStore;
@@ -287,7 +294,7 @@ public final class HostBackupRestorer {
         }
     }
 
-    static StartException refused(String reason) {
+    public static StartException refused(String reason) {
         return new StartException(StartException.Kind.CONTRADICTION, reason);
     }
 

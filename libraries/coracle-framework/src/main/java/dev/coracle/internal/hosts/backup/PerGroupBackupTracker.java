@@ -2,11 +2,14 @@ package dev.coracle.internal.hosts.backup;
 
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.EtcdCodec;
+import dev.coracle.internal.backup.BackupHeader;
+import dev.coracle.internal.backup.GroupBackupFormat;
+import dev.coracle.internal.backup.SnapshotDownloadStream;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.io.InputStream;

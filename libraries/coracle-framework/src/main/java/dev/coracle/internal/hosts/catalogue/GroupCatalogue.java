@@ -2,11 +2,12 @@ package dev.coracle.internal.hosts.catalogue;
 
 import dev.coracle.Codec;
 import dev.coracle.StateMachine;
+import dev.coracle.internal.base.GroupNames;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.catalogue.GroupCatalogueCommand.Create;
-import dev.coracle.internal.catalogue.GroupCatalogueCommand.Delete;
-import dev.coracle.internal.catalogue.GroupCatalogueCommand.Found;
-import dev.coracle.internal.catalogue.GroupCatalogueCommand.Rearrange;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Create;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Delete;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Found;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Rearrange;
 import dev.coracle.raft.ConfState;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,10 +1,10 @@
 package dev.coracle.internal.hosts.catalogue;
 
-import dev.coracle.internal.catalogue.GroupCatalogueCommand.Create;
-import dev.coracle.internal.catalogue.GroupCatalogueCommand.Dropped;
-import dev.coracle.internal.catalogue.GroupCatalogueCommand.Found;
-import dev.coracle.internal.catalogue.GroupCatalogueCommand.Rearrange;
-import dev.coracle.internal.catalogue.GroupCatalogueCommand.Settle;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Create;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Dropped;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Found;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Rearrange;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Settle;
 import dev.coracle.raft.Check;
 import java.util.ArrayList;
 import java.util.Comparator;

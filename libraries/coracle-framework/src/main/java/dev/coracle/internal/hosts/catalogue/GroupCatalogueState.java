@@ -1,5 +1,6 @@
 package dev.coracle.internal.hosts.catalogue;
 
+import dev.coracle.internal.base.GroupNames;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;

@@ -1,18 +1,17 @@
 package dev.coracle.internal.hosts.client;
 
 import dev.coracle.Member;
+import dev.coracle.internal.base.GroupNames;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.client.ClientClusterMembershipTracker;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.route.GroupLeaderHostLocator;
 import dev.coracle.internal.route.MonitoredPeer;
 import dev.coracle.internal.route.MonitoredPeerRegistry;
 import dev.coracle.internal.route.RequestDestination;
-import dev.coracle.internal.rpc.GroupLocations;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
@@ -22,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Locates one hosted group for a client, using the result of the latest {@linkplain GroupLocationResolver lookup}. Thread-safe.
  */
-final class ClientGroupLocator extends GroupLeaderHostLocator implements GroupLocationResolver.Client {
+public final class ClientGroupLocator extends GroupLeaderHostLocator implements GroupLocationResolver.Client {
     /**
      * The group's metadata, which says where the group runs, and the ID of the cluster whose hosts reported that
      * metadata.
@@ -46,7 +45,7 @@ final class ClientGroupLocator extends GroupLeaderHostLocator implements GroupLo
     /** Whether the group is known to have been deleted. Never reset. */
     private volatile boolean deleted;
 
-    ClientGroupLocator(
+    public ClientGroupLocator(
             ExpectedGroupDescriptor expected,
             ClientClusterMembershipTracker cluster,
             MonitoredPeerRegistry peers,

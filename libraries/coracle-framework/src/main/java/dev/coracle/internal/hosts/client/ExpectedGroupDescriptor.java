@@ -1,9 +1,8 @@
 package dev.coracle.internal.hosts.client;
 
 import dev.coracle.internal.base.ApplicationKindCompatibility;
-import dev.coracle.internal.catalogue.ImmutableGroupProperties;
+import dev.coracle.internal.hosts.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.records.ClientSchema;
-import dev.coracle.internal.rpc.GroupLocations;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param set the name of the shard set to which the group must belong, or an empty string if there is none
  * @param shards the number of shards in that set, or 0 if unknown
  */
-record ExpectedGroupDescriptor(String name, String type, String kind, String set, int shards, ClientSchema schema) {
+public record ExpectedGroupDescriptor(
+        String name, String type, String kind, String set, int shards, ClientSchema schema) {
     /** Returns a description of how the located group differs from the expected one, or null if it matches. */
     @Nullable
     String conflict(GroupLocations.Location location) {

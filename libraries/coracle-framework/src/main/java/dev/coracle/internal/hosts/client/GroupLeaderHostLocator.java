@@ -1,13 +1,18 @@
 package dev.coracle.internal.hosts.client;
 
-import dev.coracle.Caller;
 import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.route.LeaderLocator;
+import dev.coracle.internal.route.MonitoredPeer;
+import dev.coracle.internal.route.RequestClockAndTimeouts;
+import dev.coracle.internal.route.RequestDestination;
+import dev.coracle.internal.route.RequestTargetMember;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.rpc.RpcClientUtils;
+import dev.coracle.internal.world.Caller;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
 import java.util.List;

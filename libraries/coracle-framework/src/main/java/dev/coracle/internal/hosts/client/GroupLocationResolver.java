@@ -1,15 +1,16 @@
 package dev.coracle.internal.hosts.client;
 
-import dev.coracle.Caller;
 import dev.coracle.Member;
-import dev.coracle.World;
 import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.client.ClientClusterMembershipTracker;
 import dev.coracle.internal.client.ClientClusterMembershipTracker.MembersReply;
+import dev.coracle.internal.client.ClientLeaderSearch;
 import dev.coracle.internal.route.MonitoredPeer;
 import dev.coracle.internal.route.MonitoredPeerRegistry;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.GroupLocations;
 import dev.coracle.internal.rpc.RpcClientUtils;
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import java.io.IOException;
@@ -29,7 +30,7 @@ import java.util.stream.Stream;
  * Looks up the locations of hosted groups for a client. Only one lookup runs at a time, and it covers all waiting
  * groups: it searches for any responsive host, and asks that host. Thread-safe.
  */
-final class GroupLocationResolver {
+public final class GroupLocationResolver {
     /** The minimum time between two lookups, however many requests are waiting. */
     private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
@@ -88,7 +89,7 @@ final class GroupLocationResolver {
      */
     private final List<String> suspects = new ArrayList<>();
 
-    GroupLocationResolver(
+    public GroupLocationResolver(
             ClientClusterMembershipTracker cluster, MonitoredPeerRegistry peers, Caller caller, World.Worker worker) {
         this.cluster = cluster;
         this.peers = peers;

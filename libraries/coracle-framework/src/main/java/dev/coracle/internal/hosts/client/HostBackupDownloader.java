@@ -1,14 +1,15 @@
 package dev.coracle.internal.hosts.client;
 
 import dev.coracle.Member;
-import dev.coracle.internal.backup.BackupGroupFilter;
-import dev.coracle.internal.backup.BackupSourceClient;
-import dev.coracle.internal.backup.ConsistentBackupRequest;
-import dev.coracle.internal.backup.ConsistentBackupWriter;
-import dev.coracle.internal.backup.GroupCatalogueResponse;
 import dev.coracle.internal.backup.SnapshotDownloadStream;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.client.ClientClusterMembershipTracker.MembersReply;
+import dev.coracle.internal.client.MemberAdminClient;
+import dev.coracle.internal.hosts.backup.BackupGroupFilter;
+import dev.coracle.internal.hosts.backup.BackupSourceClient;
+import dev.coracle.internal.hosts.backup.ConsistentBackupRequest;
+import dev.coracle.internal.hosts.backup.ConsistentBackupWriter;
+import dev.coracle.internal.hosts.backup.GroupCatalogueResponse;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;

@@ -1,12 +1,12 @@
 package dev.coracle.internal.hosts.client;
 
 import dev.coracle.Member;
-import dev.coracle.internal.backup.RestoreStep;
 import dev.coracle.internal.backup.SnapshotDownloadStream;
-import dev.coracle.internal.catalogue.GroupRestorePlan;
 import dev.coracle.internal.client.ClientClusterMembershipTracker.MembersReply;
+import dev.coracle.internal.client.MemberAdminClient;
+import dev.coracle.internal.hosts.backup.RestoreStep;
+import dev.coracle.internal.hosts.catalogue.GroupRestorePlan;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.GroupLocations;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.transport.grpc.CallException;
 import java.io.IOException;

@@ -6,6 +6,7 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.effects.state.LastEventIdFinder;
+import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.raft.EntryId;
 import java.util.Optional;
 

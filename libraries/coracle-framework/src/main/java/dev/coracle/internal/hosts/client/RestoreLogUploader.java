@@ -2,10 +2,10 @@ package dev.coracle.internal.hosts.client;
 
 import dev.coracle.codec.EtcdCodec;
 import dev.coracle.internal.backup.GroupBackupFormat;
-import dev.coracle.internal.backup.RestoreStep;
 import dev.coracle.internal.backup.RestoredLogSummary;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.catalogue.GroupRestorePlan;
+import dev.coracle.internal.hosts.backup.RestoreStep;
+import dev.coracle.internal.hosts.catalogue.GroupRestorePlan;
 import dev.coracle.internal.state.SnapshotHeader;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.SnapshotMetadata;

@@ -1,16 +1,17 @@
 package dev.coracle.internal.hosts.client;
 
 import dev.coracle.Member;
-import dev.coracle.World;
-import dev.coracle.internal.backup.RestoreStep;
 import dev.coracle.internal.backup.RestoredGroupLogWriter;
 import dev.coracle.internal.backup.SnapshotDownloadStream;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.catalogue.GroupRestorePlan;
 import dev.coracle.internal.client.ClientClusterMembershipTracker.MembersReply;
+import dev.coracle.internal.client.MemberAdminClient;
+import dev.coracle.internal.hosts.backup.RestoreStep;
+import dev.coracle.internal.hosts.catalogue.GroupRestorePlan;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
+import dev.coracle.internal.world.World;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;

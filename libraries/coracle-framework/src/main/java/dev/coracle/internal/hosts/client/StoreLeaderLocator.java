@@ -1,6 +1,7 @@
 package dev.coracle.internal.hosts.client;
 
 import dev.coracle.internal.base.ApplicationKindCompatibility;
+import dev.coracle.internal.client.ClientClusterMembershipTracker;
 import dev.coracle.internal.records.ClientSchema;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.route.LeaderLocator;
@@ -11,13 +12,13 @@ import org.jspecify.annotations.Nullable;
  * Locates the leader for a store's client. Delegates to one of two locators, depending on whether the cluster consists
  * of standalone members or of hosts.
  */
-record StoreLeaderLocator(ClientClusterMembershipTracker cluster, LeaderLocator members, LeaderLocator group)
+public record StoreLeaderLocator(ClientClusterMembershipTracker cluster, LeaderLocator members, LeaderLocator group)
         implements LeaderLocator {
     /**
      * Describes the Raft group that runs the store in a cluster of multi-group hosts. The group's name, its type name
      * and its kind of application are all {@code "store"}.
      */
-    static final ExpectedGroupDescriptor GROUP = new ExpectedGroupDescriptor(
+    public static final ExpectedGroupDescriptor GROUP = new ExpectedGroupDescriptor(
             ApplicationKindCompatibility.STORE,
             ApplicationKindCompatibility.STORE,
             ApplicationKindCompatibility.STORE,

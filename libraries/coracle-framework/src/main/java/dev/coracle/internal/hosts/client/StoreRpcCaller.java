@@ -1,10 +1,11 @@
 package dev.coracle.internal.hosts.client;
 
-import dev.coracle.Caller;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.ProtocolErrorPhrase;
+import dev.coracle.internal.client.ClientClusterMembershipTracker;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.rpc.RpcClientUtils;
+import dev.coracle.internal.world.Caller;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -46,7 +47,7 @@ public final class StoreRpcCaller implements Caller {
      * Sets the tracker that discovers the client's cluster. Once the cluster is known, this caller uses the tracker to
      * decide whether it is calling standalone members or multi-group hosts.
      */
-    void follow(ClientClusterMembershipTracker binding) {
+    public void follow(ClientClusterMembershipTracker binding) {
         cluster = binding;
     }
 

@@ -1,8 +1,12 @@
 package dev.coracle.internal.hosts.directory;
 
 import dev.coracle.StartException;
-import dev.coracle.effects.SchemaRecordingStateMachine;
 import dev.coracle.effects.Topic;
+import dev.coracle.internal.directory.ClusterIdentityFile;
+import dev.coracle.internal.directory.CodecSchemaFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.directory.SchemaFileIo;
+import dev.coracle.internal.extension.SchemaRecordingStateMachine;
 import dev.coracle.internal.records.SchemaChanges;
 import dev.coracle.internal.records.WriterSchema;
 import dev.coracle.internal.settings.MemberConfiguration;

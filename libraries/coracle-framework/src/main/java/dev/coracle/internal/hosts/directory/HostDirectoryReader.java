@@ -2,11 +2,13 @@ package dev.coracle.internal.hosts.directory;
 
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.catalogue.GroupCatalogue;
-import dev.coracle.internal.catalogue.GroupCatalogueCommand;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.directory.ClusterIdentityFile;
+import dev.coracle.internal.directory.MembershipLogReplayer;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogue;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.records.WriterSchema;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.state.CoracleLogFormat;

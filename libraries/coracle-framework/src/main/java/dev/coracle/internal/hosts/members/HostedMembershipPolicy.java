@@ -2,11 +2,11 @@ package dev.coracle.internal.hosts.members;
 
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.catalogue.GroupCatalogue;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.catalogue.ReplicaAssignment;
-import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogue;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.ReplicaAssignment;
+import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.MembershipChangePolicy;
 import dev.coracle.internal.state.Membership;

@@ -1,10 +1,9 @@
 package dev.coracle.internal.hosts.members;
 
-import dev.coracle.World;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.membership.LearnerPromoter;
 import dev.coracle.internal.membership.MembershipProtocol;
@@ -13,6 +12,7 @@ import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.DivergenceDetector;
 import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.NodeConfig;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Bootstrap;

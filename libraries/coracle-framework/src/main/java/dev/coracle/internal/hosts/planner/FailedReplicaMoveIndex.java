@@ -1,6 +1,6 @@
 package dev.coracle.internal.hosts.planner;
 
-import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;

@@ -1,10 +1,10 @@
 package dev.coracle.internal.hosts.planner;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.status.SerializablePlacementDetails.GroupSize;
-import dev.coracle.internal.status.SerializablePlacementDetails.HostRoom;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.status.SerializablePlacementDetails.GroupSize;
+import dev.coracle.internal.hosts.status.SerializablePlacementDetails.HostRoom;
 import dev.coracle.wal.WalOptions;
 import java.util.HashMap;
 import java.util.Map;

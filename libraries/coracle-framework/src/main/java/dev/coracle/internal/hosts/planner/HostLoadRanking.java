@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.planner;
 
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.ReplicaCountsByHost;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.ReplicaCountsByHost;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;

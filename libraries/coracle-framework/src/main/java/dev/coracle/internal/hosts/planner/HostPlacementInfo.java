@@ -3,7 +3,7 @@ package dev.coracle.internal.hosts.planner;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.catalogue.GroupDeclaration;
+import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -1,11 +1,11 @@
 package dev.coracle.internal.hosts.planner;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupDeclaration;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.catalogue.ReplicaAssignment;
-import dev.coracle.internal.status.SerializablePlacementDetails.GroupSize;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.ReplicaAssignment;
+import dev.coracle.internal.hosts.status.SerializablePlacementDetails.GroupSize;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -1,6 +1,6 @@
 package dev.coracle.internal.hosts.planner;
 
-import dev.coracle.internal.catalogue.GroupCatalogueCommand.Rearrange;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Rearrange;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -1,13 +1,13 @@
 package dev.coracle.internal.hosts.planner;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.catalogue.DesiredGroupHosts;
-import dev.coracle.internal.catalogue.GroupCatalogueCommand.Rearrange;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupDeclaration;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.catalogue.ReplicaAssignment;
-import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.hosts.catalogue.DesiredGroupHosts;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Rearrange;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.ReplicaAssignment;
+import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;

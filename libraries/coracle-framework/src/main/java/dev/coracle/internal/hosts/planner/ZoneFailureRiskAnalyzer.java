@@ -1,8 +1,8 @@
 package dev.coracle.internal.hosts.planner;
 
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.catalogue.ReplicaAssignment;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.ReplicaAssignment;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -1,5 +1,6 @@
 package dev.coracle.internal.hosts.replicas;
 
+import dev.coracle.internal.settings.GroupResourceBudgets;
 import dev.coracle.internal.settings.GroupResourceBudgets.EffectBudget;
 import dev.coracle.node.NodeConfig;
 import dev.coracle.node.SharedLimits;

@@ -1,6 +1,5 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.Caller;
 import dev.coracle.internal.backup.LastBackupTracker;
 import dev.coracle.internal.base.GroupMemberIdentity;
 import dev.coracle.internal.effects.leader.MessageRecipientLookup;
@@ -12,6 +11,7 @@ import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.request.NewMemberCompatibilityCheck;
 import dev.coracle.internal.request.ResultDecoder;
 import dev.coracle.internal.version.RaiseMinimumVersionTask;
+import dev.coracle.internal.world.Caller;
 import dev.coracle.node.Transport;
 import java.time.Instant;
 import java.util.List;

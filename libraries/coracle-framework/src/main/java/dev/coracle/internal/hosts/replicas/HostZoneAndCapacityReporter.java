@@ -1,17 +1,17 @@
 package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.catalogue.GroupDeclaration;
-import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.planner.HostFreeCapacityCalculator;
 import dev.coracle.internal.hosts.planner.HostPlacementInfo;
 import dev.coracle.internal.hosts.planner.HostResourceReport;
+import dev.coracle.internal.hosts.status.SerializablePlacementDetails.GroupSize;
+import dev.coracle.internal.hosts.status.SerializablePlacementDetails.HostRoom;
 import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.state.ReplicaSizeTracker;
 import dev.coracle.internal.status.IncomingSnapshotProgress;
-import dev.coracle.internal.status.SerializablePlacementDetails.GroupSize;
-import dev.coracle.internal.status.SerializablePlacementDetails.HostRoom;
 import dev.coracle.node.NodeView;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,8 +1,8 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.effects.leader.MessageRecipientLookup;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.node.Reply;

@@ -1,8 +1,8 @@
 package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.StopReason;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.planner.HostFreeCapacityCalculator;
 import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.state.ReplicaSizeTracker;

@@ -1,16 +1,16 @@
 package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.StopReason;
-import dev.coracle.internal.backup.ConsistentBackupSource;
 import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.GroupNames;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.DeletedGroupRecords;
-import dev.coracle.internal.catalogue.GroupCatalogueCommand.Dropped;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.catalogue.PendingGroupDeletion;
-import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.hosts.backup.ConsistentBackupSource;
+import dev.coracle.internal.hosts.catalogue.DeletedGroupRecords;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Dropped;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.PendingGroupDeletion;
+import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.member.RaftMemberComponents;

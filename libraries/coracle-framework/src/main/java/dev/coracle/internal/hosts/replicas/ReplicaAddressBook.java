@@ -1,8 +1,8 @@
 package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.local.GroupAddressBook;
 import java.util.Objects;
 import java.util.SortedMap;

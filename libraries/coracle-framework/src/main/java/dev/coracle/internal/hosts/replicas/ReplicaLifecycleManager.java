@@ -1,20 +1,20 @@
 package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.StopReason;
-import dev.coracle.World;
 import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.catalogue.ImmutableGroupProperties;
-import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.effects.leader.MessageRecipientLookup;
 import dev.coracle.internal.effects.state.EventSourceIdentity;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.ImmutableGroupProperties;
+import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.root.SupportedGroupTypesQuery;
 import dev.coracle.internal.local.MemberFailureMessageBuilder;
 import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.text.LogText;

@@ -1,9 +1,9 @@
 package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.StopReason;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.base.GroupNames;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -2,11 +2,11 @@ package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.StateMachine;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.checkpoint.DiskStateMachineLifecycle;
 import dev.coracle.internal.directory.CodecSchemaFile;
 import dev.coracle.internal.effects.state.ChecksumVerificationProgressFile;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.InitialSnapshotMarkerFile;
 import dev.coracle.internal.local.MemberStores;

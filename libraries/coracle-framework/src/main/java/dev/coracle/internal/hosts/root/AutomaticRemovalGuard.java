@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.root;
 
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.status.QuorumAnalysis;

@@ -1,10 +1,10 @@
 package dev.coracle.internal.hosts.root;
 
-import dev.coracle.internal.catalogue.GroupCatalogue;
-import dev.coracle.internal.catalogue.GroupCatalogueCommand;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogue;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
 import dev.coracle.internal.member.MemberResources;
 import java.util.List;
 import java.util.Map;

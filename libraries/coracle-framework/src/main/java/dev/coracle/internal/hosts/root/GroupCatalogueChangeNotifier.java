@@ -1,9 +1,9 @@
 package dev.coracle.internal.hosts.root;
 
-import dev.coracle.World;
 import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.catalogue.GroupCatalogue;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogue;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.node.RaftNode;
 import java.util.concurrent.atomic.AtomicBoolean;

@@ -1,17 +1,17 @@
 package dev.coracle.internal.hosts.root;
 
-import dev.coracle.World;
-import dev.coracle.internal.backup.GroupCatalogueChangeDelayer;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.catalogue.GroupCatalogue;
-import dev.coracle.internal.catalogue.GroupCatalogueCommand;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.hosts.backup.GroupCatalogueChangeDelayer;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogue;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;

@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.root;
 
-import dev.coracle.internal.catalogue.GroupCatalogueCommand;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;

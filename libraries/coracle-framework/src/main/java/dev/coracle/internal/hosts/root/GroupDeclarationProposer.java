@@ -1,15 +1,15 @@
 package dev.coracle.internal.hosts.root;
 
-import dev.coracle.World;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.GroupCatalogue;
-import dev.coracle.internal.catalogue.GroupCatalogueCommand;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogue;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
 import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.world.World;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

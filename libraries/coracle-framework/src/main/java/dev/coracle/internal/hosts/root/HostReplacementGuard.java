@@ -2,8 +2,8 @@ package dev.coracle.internal.hosts.root;
 
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ProtocolErrorPhrase;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.MemberTable;

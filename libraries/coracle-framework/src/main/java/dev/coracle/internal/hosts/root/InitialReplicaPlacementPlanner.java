@@ -1,9 +1,9 @@
 package dev.coracle.internal.hosts.root;
 
-import dev.coracle.internal.catalogue.DesiredGroupHosts;
-import dev.coracle.internal.catalogue.GroupCatalogueCommand;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupDeclaration;
+import dev.coracle.internal.hosts.catalogue.DesiredGroupHosts;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
 import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import dev.coracle.internal.hosts.planner.PlacementPlanner;
 import java.util.ArrayList;

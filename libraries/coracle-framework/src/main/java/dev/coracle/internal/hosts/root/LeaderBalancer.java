@@ -2,7 +2,7 @@ package dev.coracle.internal.hosts.root;
 
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogue;
 import dev.coracle.internal.hosts.members.HostedMembershipProtocol;
 import dev.coracle.internal.hosts.members.LeaderRebalanceResultCollector;
 import dev.coracle.internal.member.ProcessWideServices;

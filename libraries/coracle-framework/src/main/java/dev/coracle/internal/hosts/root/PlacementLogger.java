@@ -1,10 +1,10 @@
 package dev.coracle.internal.hosts.root;
 
 import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.GroupNames;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.catalogue.GroupCatalogueCommand.Rearrange;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Rearrange;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.planner.HostFreeCapacityCalculator;
 import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import java.time.Duration;

@@ -1,14 +1,14 @@
 package dev.coracle.internal.hosts.root;
 
-import dev.coracle.World;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.membership.RemoveMemberTask;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.ConfState;
 import java.util.concurrent.CompletableFuture;

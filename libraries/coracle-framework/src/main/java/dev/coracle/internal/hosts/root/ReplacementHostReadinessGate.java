@@ -2,11 +2,11 @@ package dev.coracle.internal.hosts.root;
 
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.catalogue.ReplicaAssignment;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.ReplicaAssignment;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.member.MemberResources;
 import dev.coracle.internal.state.Membership;

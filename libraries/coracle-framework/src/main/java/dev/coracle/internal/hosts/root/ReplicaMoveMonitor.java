@@ -1,8 +1,8 @@
 package dev.coracle.internal.hosts.root;
 
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.planner.FailedReplicaMove;
 import dev.coracle.internal.hosts.planner.HostFreeCapacityCalculator;
 import dev.coracle.internal.hosts.planner.HostResourceReport;

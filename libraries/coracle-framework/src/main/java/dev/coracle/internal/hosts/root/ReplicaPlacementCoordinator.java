@@ -1,12 +1,12 @@
 package dev.coracle.internal.hosts.root;
 
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.GroupCatalogue;
-import dev.coracle.internal.catalogue.GroupCatalogueCommand;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.directory.ClusterIds;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogue;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.members.HostedMembershipPolicy;
 import dev.coracle.internal.hosts.members.HostedMembershipProtocol;
 import dev.coracle.internal.hosts.members.ReplicaChangeReporter;

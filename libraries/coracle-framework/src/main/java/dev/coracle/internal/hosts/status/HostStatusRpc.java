@@ -1,20 +1,21 @@
 package dev.coracle.internal.hosts.status;
 
-import dev.coracle.Caller;
 import dev.coracle.GroupStatus;
 import dev.coracle.HostStatus;
 import dev.coracle.Member;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.catalogue.GroupCatalogueState;
-import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.catalogue.ReplicaAssignment;
-import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
+import dev.coracle.internal.hosts.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.catalogue.ReplicaAssignment;
+import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.rpc.ReceiverIdCheck;
 import dev.coracle.internal.rpc.RpcClientUtils;
+import dev.coracle.internal.status.ReplicaReport;
+import dev.coracle.internal.world.Caller;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

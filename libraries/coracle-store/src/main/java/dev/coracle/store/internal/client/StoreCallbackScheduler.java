@@ -1,7 +1,7 @@
 package dev.coracle.store.internal.client;
 
 import dev.coracle.RaftException;
-import dev.coracle.World;
+import dev.coracle.internal.world.World;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -3,7 +3,7 @@ package dev.coracle.store.internal.facade;
 import dev.coracle.Codec;
 import dev.coracle.Raft;
 import dev.coracle.RequestObserver;
-import dev.coracle.World;
+import dev.coracle.internal.world.World;
 import dev.coracle.store.Counter;
 import dev.coracle.store.Election;
 import dev.coracle.store.FencedLock;

@@ -1,10 +1,10 @@
 package dev.coracle.store.internal.member;
 
 import dev.coracle.ClusterKind;
-import dev.coracle.GroupService;
 import dev.coracle.GroupType;
 import dev.coracle.Raft;
-import dev.coracle.World;
+import dev.coracle.internal.access.GroupService;
+import dev.coracle.internal.world.World;
 import dev.coracle.store.internal.client.StoreCallTrace;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreResponse;

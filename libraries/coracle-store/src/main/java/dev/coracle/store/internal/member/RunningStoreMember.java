@@ -2,7 +2,7 @@ package dev.coracle.store.internal.member;
 
 import dev.coracle.ClientSession;
 import dev.coracle.Raft;
-import dev.coracle.World;
+import dev.coracle.internal.world.World;
 import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreStatus;
 import dev.coracle.store.internal.client.StoreConnection;

@@ -1,8 +1,8 @@
 package dev.coracle.testkit.internal.application;
 
-import dev.coracle.GroupService;
 import dev.coracle.Raft;
 import dev.coracle.StateMachine;
+import dev.coracle.internal.access.GroupService;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,12 +1,12 @@
 package dev.coracle.testkit.internal.bank;
 
-import dev.coracle.World;
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.effects.Event;
 import dev.coracle.effects.Gap;
 import dev.coracle.effects.LastEvent;
 import dev.coracle.effects.PendingTimer;
+import dev.coracle.internal.world.World;
 import dev.coracle.testkit.internal.operations.AdminOperationListener;
 import dev.coracle.testkit.internal.operations.BackupAttempt;
 import dev.coracle.testkit.internal.operations.GroupLifecycleChange;

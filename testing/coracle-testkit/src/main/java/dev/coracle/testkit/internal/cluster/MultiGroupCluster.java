@@ -9,7 +9,7 @@ import dev.coracle.RaftHostBuilder;
 import dev.coracle.RaftStatus;
 import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
-import dev.coracle.World;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.RaftNode;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.Violation;

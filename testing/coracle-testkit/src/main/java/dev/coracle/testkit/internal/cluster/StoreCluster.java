@@ -4,7 +4,7 @@ import dev.coracle.Heap;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.StateMachine;
-import dev.coracle.World;
+import dev.coracle.internal.world.World;
 import dev.coracle.store.Store;
 import dev.coracle.store.internal.facade.DefaultStore;
 import dev.coracle.store.internal.member.RunningStoreMember;

@@ -13,7 +13,7 @@ import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
-import dev.coracle.World;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.StorageException;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.MemberFilePaths;

@@ -8,7 +8,7 @@ import dev.coracle.PlacementStatus;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.RaftStatus;
-import dev.coracle.World;
+import dev.coracle.internal.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

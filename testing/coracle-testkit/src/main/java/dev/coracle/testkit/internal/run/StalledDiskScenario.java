@@ -1,6 +1,6 @@
 package dev.coracle.testkit.internal.run;
 
-import dev.coracle.World;
+import dev.coracle.internal.world.World;
 import dev.coracle.store.Hold;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;

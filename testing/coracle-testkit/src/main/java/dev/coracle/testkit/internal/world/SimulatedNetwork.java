@@ -1,9 +1,9 @@
 package dev.coracle.testkit.internal.world;
 
-import dev.coracle.Caller;
-import dev.coracle.Network;
-import dev.coracle.World;
 import dev.coracle.codec.Dialect;
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.Network;
+import dev.coracle.internal.world.World;
 import dev.coracle.raft.Message;
 import dev.coracle.testkit.internal.base.EventQueue;
 import dev.coracle.transport.grpc.RaftServiceHandler;

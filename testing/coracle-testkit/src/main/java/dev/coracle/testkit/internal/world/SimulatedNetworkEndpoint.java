@@ -1,10 +1,10 @@
 package dev.coracle.testkit.internal.world;
 
-import dev.coracle.Caller;
-import dev.coracle.World;
 import dev.coracle.codec.Codec;
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.Dialect;
+import dev.coracle.internal.world.Caller;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.Transport;
 import dev.coracle.raft.Message;

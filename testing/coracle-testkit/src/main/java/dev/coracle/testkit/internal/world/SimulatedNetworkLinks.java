@@ -1,6 +1,6 @@
 package dev.coracle.testkit.internal.world;
 
-import dev.coracle.World;
+import dev.coracle.internal.world.World;
 import dev.coracle.transport.grpc.CallHandler;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;

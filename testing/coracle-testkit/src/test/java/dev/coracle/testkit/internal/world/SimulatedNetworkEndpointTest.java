@@ -2,12 +2,12 @@ package dev.coracle.testkit.internal.world;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.contracts.RecordingInbound.SnapshotResult;
 import dev.coracle.contracts.Samples;
 import dev.coracle.contracts.TransportContract;
+import dev.coracle.internal.world.World;
 import dev.coracle.node.MemorySnapshotStore;
 import dev.coracle.transport.grpc.Admission;
 import dev.coracle.transport.grpc.Connection;

@@ -1,0 +1,5 @@
+/** The optional interfaces of state machines in Coracle's own modules, such as the store and entities. */
+@NullMarked
+package dev.coracle.internal.extension;
+
+import org.jspecify.annotations.NullMarked;
