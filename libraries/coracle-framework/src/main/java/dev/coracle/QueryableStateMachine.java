@@ -31,7 +31,8 @@ public interface QueryableStateMachine<C, R extends @Nullable Object> extends St
      * that applies commands. The default implementation delegates to {@link #query}.
      *
      * <p>The thread that completes the stage also encodes the response. Unfinished queries count toward the member's
-     * pending requests, so limit their number.
+     * pending requests, so limit their number. Coracle never waits for them or cancels them. The state machine must itself
+     * end the queries that use resources which it closes or replaces, for example in {@code restore}.
      *
      * @param timeLeft the time that remains for the response. After that, the response is ignored, and the client
      *     retries or times out. A long poll should complete with a "nothing yet" response before then

@@ -37,6 +37,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -223,6 +224,24 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
             Consistency consistency, Function<? super S, ? extends T> query, Duration timeout) {
         RaftMemberComponents<C, R, S> engine = running();
         return engine == null ? notRunning() : engine.reads().read(consistency, query, timeout);
+    }
+
+    /**
+     * Starts a slow read of this member's state, which finishes on the application's threads while commands continue.
+     *
+     * <p>Coracle neither waits for an unfinished read nor cancels it. If the timeout expires or the member stops, the
+     * returned future fails, and the read's result is ignored. The state machine must itself end the reads that use
+     * resources which it closes or replaces, for example in {@code restore}.
+     *
+     * @param query a fast, non-blocking function that runs between commands on the thread that applies them. It captures
+     *     the current state, for example by opening a read transaction, and returns a stage that another thread completes
+     * @param timeout the maximum time to wait for the whole read, greater than 0
+     * @return a future that completes with the stage's result, or fails with a {@link RaftException}
+     */
+    public <T extends @Nullable Object> CompletableFuture<T> readAsync(
+            Consistency consistency, Function<? super S, ? extends CompletionStage<T>> query, Duration timeout) {
+        RaftMemberComponents<C, R, S> engine = running();
+        return engine == null ? notRunning() : engine.reads().readAsync(consistency, query, timeout);
     }
 
     /**

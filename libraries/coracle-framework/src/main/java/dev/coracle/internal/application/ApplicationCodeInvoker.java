@@ -36,7 +36,7 @@ public final class ApplicationCodeInvoker {
 
         private final Throwable thrown;
 
-        private FailedException(Throwable thrown) {
+        public FailedException(Throwable thrown) {
             super(describe(thrown), null, false, false);
             this.thrown = thrown;
         }

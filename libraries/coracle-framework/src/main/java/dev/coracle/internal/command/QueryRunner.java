@@ -22,18 +22,15 @@ import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.text.Phrase;
 import java.time.Duration;
-import java.util.NavigableSet;
 import java.util.Objects;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs clients' queries on the state machine, and fails queries that do not complete by their deadlines. Thread-safe.
+ * Runs clients' queries on the state machine. Thread-safe.
  *
  * <p>Clients retry queries on a new leader, so a query that hangs could hang every member in turn. To prevent this, a
  * query starts only if this member is still the leader of the term in which the query arrived. After the member loses
@@ -41,8 +38,8 @@ import org.jspecify.annotations.Nullable;
  * that is. If the query hangs, the member fails it with an error that clients do not retry.
  */
 public final class QueryRunner<C, R extends @Nullable Object> {
-    /** How often the deadlines of pending queries are checked. */
-    private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    /** The backoff before a shard's task is submitted again. */
+    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /**
      * How long a query must run before the leader reports it to clients as slow. Queries are identified only by a
@@ -68,6 +65,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
     private final DeferredRaftNodeReference node;
     private final long hangNanos;
     private final StaleReadPolicy staleReads;
+    private final UnfinishedReads unfinished;
 
     /** The query that is running on the state machine's thread, or null. */
     private volatile @Nullable Running running;
@@ -76,36 +74,10 @@ public final class QueryRunner<C, R extends @Nullable Object> {
     private final Semaphore gatePermits = new Semaphore(MAX_GATED);
 
     /**
-     * The pending asynchronous queries, ordered by deadline. The thread that removes a query must respond to it. The
-     * set is the lock for itself and for the fields below.
-     */
-    private final NavigableSet<Unanswered> unanswered = new TreeSet<>((first, second) -> Long.signum(
-            first.deadlineNanos != second.deadlineNanos
-                    ? first.deadlineNanos - second.deadlineNanos
-                    : first.number - second.number));
-
-    private long lastNumber;
-
-    /** Whether a deadline check is scheduled. */
-    private boolean checking;
-
-    /**
      * A query that is running on the state machine's thread. If {@code reply} has been failed because the query hangs,
      * a later result is ignored.
      */
     private record Running(byte[] query, long sinceNanos, Reply<?> reply) {}
-
-    private final class Unanswered {
-        final long number;
-        final long deadlineNanos;
-        final Reply<R> reply;
-
-        Unanswered(long number, long deadlineNanos, Reply<R> reply) {
-            this.number = number;
-            this.deadlineNanos = deadlineNanos;
-            this.reply = reply;
-        }
-    }
 
     public QueryRunner(
             StateMachine<C, R> machine,
@@ -118,6 +90,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
         this.route = route;
         this.node = node;
         this.hangNanos = HANG_TIMEOUTS * electionNanos;
+        unfinished = new UnfinishedReads(route);
         staleReads = new StaleReadPolicy(node, route, electionNanos);
         if (machine instanceof EntityShardHooks shard) {
             shard.setApplier(this::runOnApplier);
@@ -130,7 +103,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
                     0,
                     route.nanoTime() + hangNanos,
                     ReplyCallbackFactory.of(
-                            index -> task.run(), failure -> route.schedule(() -> runOnApplier(task), CHECK_NANOS)));
+                            index -> task.run(), failure -> route.schedule(() -> runOnApplier(task), RETRY_NANOS)));
         }
     }
 
@@ -268,25 +241,14 @@ public final class QueryRunner<C, R extends @Nullable Object> {
                             : ask(bytes, leftNanos),
                     query);
         } catch (ApplicationCodeInvoker.FailedException e) {
-            fail(reply, e.thrown(), false);
+            fail(reply, UnfinishedReads.causeOf(e.thrown()), false);
             return;
         }
         if (answer.isDone() && !answer.isCompletedExceptionally()) {
             reply.done(answer.join());
             return;
         }
-        Unanswered waiting = add(deadlineNanos, reply);
-        var unused = answer.whenComplete((result, failure) -> {
-            if (!remove(waiting)) {
-                return;
-            }
-            if (failure == null) {
-                reply.done(result);
-            } else {
-                fail(reply, failure, isOver(waiting));
-            }
-        });
-        scheduleCheck();
+        unfinished.add(answer, deadlineNanos, reply, thrown -> fail(reply, thrown, unfinished.isOver(deadlineNanos)));
         if (reply instanceof LongPollResponseCallback remote) {
             remote.waits();
         }
@@ -302,10 +264,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
                 + machine.getClass().getName() + " implement QueryableStateMachine");
     }
 
-    private void fail(Reply<R> reply, Throwable thrown, boolean isOver) {
-        Throwable cause = thrown instanceof CompletionException wrapper && wrapper.getCause() != null
-                ? wrapper.getCause()
-                : thrown;
+    private void fail(Reply<R> reply, Throwable cause, boolean isOver) {
         if (cause instanceof DiskStateMachine.StorageFailedException) {
             // Reply before stopping the node, so that the client learns that it may retry at another member.
             String text = "a query could not read the state: " + cause.getMessage();
@@ -318,77 +277,13 @@ public final class QueryRunner<C, R extends @Nullable Object> {
                 && refusal.kind() == RaftException.Kind.OVERLOADED) {
             reply.failed(ReplyCallbackFactory.failure(Failure.Kind.OVERLOADED, String.valueOf(refusal.getMessage())));
         } else if (isOver) {
-            // The state machine probably failed the query because the deadline has passed or the member has stopped. So
-            // report a timeout or shutdown, not a refusal.
-            reply.failed(notAnswered());
+            reply.failed(unfinished.expiry());
         } else {
             reply.failed(ReplyCallbackFactory.failure(
                     Failure.Kind.COMMAND_REFUSED,
                     cause instanceof CommandRefusedException refusal
                             ? refusal.getMessage()
                             : Phrase.QUERY_THREW.words() + ApplicationCodeInvoker.describe(cause)));
-        }
-    }
-
-    private Unanswered add(long deadlineNanos, Reply<R> reply) {
-        synchronized (unanswered) {
-            Unanswered query = new Unanswered(++lastNumber, deadlineNanos, reply);
-            unanswered.add(query);
-            return query;
-        }
-    }
-
-    private boolean remove(Unanswered query) {
-        synchronized (unanswered) {
-            return unanswered.remove(query);
-        }
-    }
-
-    private boolean isOver(Unanswered query) {
-        return route.hasStopped() || route.nanoTime() - query.deadlineNanos >= 0;
-    }
-
-    private Failure notAnswered() {
-        return route.hasStopped()
-                ? route.notRunning()
-                : ReplyCallbackFactory.failure(Failure.Kind.TIMED_OUT, "the state machine did not answer in time");
-    }
-
-    private void scheduleCheck() {
-        synchronized (unanswered) {
-            if (checking || unanswered.isEmpty()) {
-                return;
-            }
-            checking = true;
-        }
-        try {
-            route.schedule(this::check, CHECK_NANOS);
-        } catch (Error error) {
-            // The deadline check could not be scheduled. Clear the flag, so that the next query tries to schedule it
-            // again.
-            synchronized (unanswered) {
-                checking = false;
-            }
-            throw error;
-        }
-    }
-
-    private void check() {
-        try {
-            for (Unanswered query = takeOverdue(); query != null; query = takeOverdue()) {
-                query.reply.failed(notAnswered());
-            }
-        } finally {
-            synchronized (unanswered) {
-                checking = false;
-            }
-            scheduleCheck();
-        }
-    }
-
-    private @Nullable Unanswered takeOverdue() {
-        synchronized (unanswered) {
-            return !unanswered.isEmpty() && isOver(unanswered.first()) ? unanswered.pollFirst() : null;
         }
     }
 }

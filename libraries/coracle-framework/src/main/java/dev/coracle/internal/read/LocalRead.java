@@ -6,28 +6,32 @@ import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RequestDeadlineWatchdog;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Runs a query on this member's state machine when the node allows the read. */
+/** Runs a query on this member's state machine when the node allows the read, and passes its result on. */
 final class LocalRead<S, T extends @Nullable Object> implements Reply<Long>, RequestDeadlineWatchdog.Request {
     private final S machine;
     private final Function<? super S, ? extends T> query;
     private final long deadlineNanos;
     private final RequestDeadlineWatchdog watchdog;
-    private final PendingRequestTracker.Request<T> pending;
+    private final PendingRequestTracker.Request<?> pending;
+    private final Consumer<T> onResult;
 
     LocalRead(
             S machine,
             Function<? super S, ? extends T> query,
             long deadlineNanos,
             RequestDeadlineWatchdog watchdog,
-            PendingRequestTracker.Request<T> pending) {
+            PendingRequestTracker.Request<?> pending,
+            Consumer<T> onResult) {
         this.machine = machine;
         this.query = query;
         this.deadlineNanos = deadlineNanos;
         this.watchdog = watchdog;
         this.pending = pending;
+        this.onResult = onResult;
     }
 
     @Override
@@ -36,7 +40,7 @@ final class LocalRead<S, T extends @Nullable Object> implements Reply<Long>, Req
         try {
             T result = ApplicationCodeInvoker.call(query, machine);
             if (watchdog.exit(this)) {
-                pending.done(result);
+                onResult.accept(result);
             }
         } catch (ApplicationCodeInvoker.FailedException e) {
             if (watchdog.exit(this)) {

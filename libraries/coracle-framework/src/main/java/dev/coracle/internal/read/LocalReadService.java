@@ -2,8 +2,10 @@ package dev.coracle.internal.read;
 
 import dev.coracle.Consistency;
 import dev.coracle.Member;
+import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.command.UnfinishedReads;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.MembershipAndLeaderTracker;
@@ -17,6 +19,7 @@ import dev.coracle.node.Reply;
 import dev.coracle.raft.RawNode;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +43,7 @@ public final class LocalReadService<S> {
     private final Caller caller;
     private final RetryAndDeadlineScheduler timer;
     private final MemberTiming timing;
+    private final UnfinishedReads unfinished;
 
     public LocalReadService(
             S machine,
@@ -56,17 +60,55 @@ public final class LocalReadService<S> {
         this.caller = caller;
         this.timer = timer;
         this.timing = timing;
+        unfinished = new UnfinishedReads(requests.route());
     }
 
     public <T extends @Nullable Object> CompletableFuture<T> read(
             Consistency consistency, Function<? super S, ? extends T> query, Duration timeout) {
-        return read(query, timeout, (running, deadlineNanos, reply) -> {
-            switch (consistency) {
-                case LINEARIZABLE -> running.read(deadlineNanos, reply);
-                case LEASE -> running.leaseRead(deadlineNanos, reply);
-                case STALE -> running.staleRead(deadlineNanos, reply);
+        return read(query, timeout, requestFor(consistency));
+    }
+
+    /** Starts a read on the state machine's thread. The application finishes it on another thread. */
+    public <T extends @Nullable Object> CompletableFuture<T> readAsync(
+            Consistency consistency, Function<? super S, ? extends CompletionStage<T>> query, Duration timeout) {
+        ReadRequest request = requestFor(consistency);
+        long deadlineNanos = requests.deadline(timeout);
+        RequestPromise<T> promise = requests.newPromise();
+        PendingRequestTracker.Request<T> pending = requests.newRead(promise, 0);
+        if (pending.tryAdmit()) {
+            start(
+                    request,
+                    deadlineNanos,
+                    new LocalRead<S, CompletableFuture<T>>(
+                            machine,
+                            state -> query.apply(state).toCompletableFuture(),
+                            deadlineNanos,
+                            requests.route().overruns(),
+                            pending,
+                            result -> await(result, deadlineNanos, pending)));
+        }
+        return promise;
+    }
+
+    private <T extends @Nullable Object> void await(
+            CompletableFuture<T> result, long deadlineNanos, PendingRequestTracker.Request<T> pending) {
+        Reply<T> reply =
+                ReplyCallbackFactory.<T>of(pending::done, failure -> pending.readFailed(failure, deadlineNanos));
+        unfinished.add(result, deadlineNanos, reply, thrown -> {
+            if (unfinished.isOver(deadlineNanos)) {
+                reply.failed(unfinished.expiry());
+            } else {
+                pending.threw(new ApplicationCodeInvoker.FailedException(thrown));
             }
         });
+    }
+
+    private ReadRequest requestFor(Consistency consistency) {
+        return switch (consistency) {
+            case LINEARIZABLE -> RaftNode::read;
+            case LEASE -> RaftNode::leaseRead;
+            case STALE -> RaftNode::staleRead;
+        };
     }
 
     public <T extends @Nullable Object> CompletableFuture<T> readAt(
@@ -87,7 +129,7 @@ public final class LocalReadService<S> {
                     request,
                     deadlineNanos,
                     new LocalRead<S, T>(
-                            machine, query, deadlineNanos, requests.route().overruns(), pending));
+                            machine, query, deadlineNanos, requests.route().overruns(), pending, pending::done));
         }
         return promise;
     }
