@@ -8,6 +8,7 @@ import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.RaftException;
 import dev.coracle.StartException;
+import dev.coracle.effects.Once;
 import dev.coracle.server.internal.settings.RaftifyConfig;
 import dev.coracle.server.testing.NeedsReleases;
 import dev.coracle.server.testing.Released;
@@ -175,6 +176,9 @@ class MemstoreUpgradeTest {
         assertThatThrownBy(builder(2)::start)
                 .isInstanceOf(StartException.class)
                 .hasMessageContainingAll("member 1 at " + addresses.get(0), "below level 10", "stop all members");
+        assertThatThrownBy(builder(4).join(addresses.get(0))::start)
+                .hasMessageContainingAll("below level 10", "stop all members");
+        Files.move(folder.resolve("m4"), folder.resolve("refused"));
         assertThat(toggleOld(2)).as("the refused start has changed nothing").isEqualTo("done");
 
         assertThat(toggleOld(3)).isEqualTo("done");
@@ -182,10 +186,11 @@ class MemstoreUpgradeTest {
         old.destroyForcibly().waitFor();
         upgraded.put(1, builder(1).start());
         upgraded.put(2, builder(2).start());
+        // The cluster has never required a level, and the third member is down.
+        upgraded.get(1).propose(new InsertCommand(7, "new"), Once.key("first")).join();
         Await.until(
                 "two of three members raise the level",
                 () -> Files.readString(folder.resolve("m1/cluster")).contains("lowest-level=10"));
-        upgraded.get(1).propose(new InsertCommand(7, "new")).join();
 
         old = Released.start(version, OldMembers.class, addresses.get(0));
         assertThat(toggleOld(4)).contains("has Coracle level 9: upgrade it before it joins");
