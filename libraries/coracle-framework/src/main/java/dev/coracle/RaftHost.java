@@ -20,6 +20,7 @@ import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.settings.GroupTypeSettings;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.transport.HostPort;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -559,11 +560,22 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    /** Opens a client that contacts this host first and uses this host's TLS certificate. */
+    /**
+     * Opens a client that contacts this host first and uses this host's TLS certificate. Behind a port mapping, a host
+     * may be unable to reach its advertised address, so the client also gets the listen address and the other hosts.
+     */
     private HostClient openClient() {
         HostClient.Builder builder = HostClient.builder()
                 .addresses(raftAddress())
                 .requestTimeout(requests().timeout());
+        HostPort listen = HostPort.parse(host.root().settings().raftAddress, "raftAddress");
+        if (listen.port() != 0) {
+            builder.addresses((listen.isWildcard() ? new HostPort("localhost", listen.port()) : listen).toString());
+        }
+        builder.addresses(members().stream()
+                .map(Member::address)
+                .filter(address -> !address.isEmpty())
+                .toList());
         Optional.ofNullable(host.root().settings().channelCredentials).ifPresent(builder::tls);
         return builder.open(world);
     }

@@ -11,11 +11,13 @@ import dev.coracle.StateMachine;
 import dev.coracle.StoppedHost;
 import dev.coracle.StoppedHost.Source;
 import dev.coracle.node.StorageException;
+import dev.coracle.testsupport.Ports;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -52,6 +54,25 @@ class HostedBackupTest {
                 .requestTimeout(Duration.ofSeconds(30))
                 .group("lines", JOURNAL.commandVersion(line -> 2))
                 .start();
+    }
+
+    @Test
+    void aHostThatCannotReachItsAdvertisedAddressTakesABackup(@TempDir Path root) throws Exception {
+        List<String> addresses = Ports.addresses(2);
+        ByteArrayOutputStream backup = new ByteArrayOutputStream();
+        try (RaftHost host = RaftHost.builder()
+                .raftAddress(addresses.get(0))
+                .advertiseAddress(addresses.get(1))
+                .dataDirectory(root.resolve("1"))
+                .group("lines", JOURNAL)
+                .start()) {
+            host.client("lines", JOURNAL).propose("a").join();
+            host.backup(backup);
+        }
+        StoppedHost.restore(root.resolve("2"), Source.host(new ByteArrayInputStream(backup.toByteArray())));
+        try (RaftHost host = start(root.resolve("2"))) {
+            assertThat(host.client("lines", JOURNAL).propose("b").join()).isEqualTo(2);
+        }
     }
 
     @Test
