@@ -130,6 +130,18 @@ class ShardTest {
     }
 
     @Test
+    void aClientWithoutSchemasIsRefusedBeforeItsCommandRuns() {
+        var old = queue(new ShardRequest.Call("ann", bytes(new Open(1)), 0, null, 0));
+        settle();
+        for (ShardResponse response :
+                List.of(old.outcome().orElseThrow(), shard.query(new ShardRequest.Find("ann", 0, 0)))) {
+            assertThat(response.toString()).contains("upgrade the client");
+        }
+        assertThat(shard.query(withSchema(new ShardRequest.Find("ann", 0, 0))).value())
+                .isEmpty();
+    }
+
+    @Test
     void onlyABatchOnTheLastOneIsAccepted() {
         call(new Open(1));
         Batch first = decide();
