@@ -2,7 +2,6 @@ package dev.coracle.entities.transfer;
 
 import static dev.coracle.entities.transfer.Wallet.WALLETS;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -268,7 +267,6 @@ class ExportFileTest {
         String bob = "{ \"state\": {\"bookings\": 2.0,\n\"cents\": \"-5\"}, \"key\": 17 }";
         for (byte[] file : List.of(
                 ("\ufeff" + ann + "\r\n\r\n \t\r\n" + bob).getBytes(UTF_8),
-                ("\ufeff" + ann + "\r\n" + bob + "\r\n").getBytes(UTF_16LE),
                 ("[" + ann + ",\r" + bob + "]\n").getBytes(UTF_8))) {
             try (TransferCluster cluster = start(2, WALLETS)) {
                 cluster.load("wallets", file);
@@ -326,8 +324,11 @@ class ExportFileTest {
                 assertThatThrownBy(() -> cluster.check("wallets", file)).hasMessageStartingWith("line 3: " + bad[1]);
                 assertThatThrownBy(() -> cluster.load("wallets", file)).hasMessageStartingWith("line 3: " + bad[1]);
             });
-            assertThatThrownBy(() -> cluster.check("wallets", "{\"key\":\"é\"}".getBytes(ISO_8859_1)))
-                    .hasMessageContaining("save the file as UTF-8");
+            for (String encoding : List.of("ISO-8859-1", "UTF-16", "UTF-16LE", "x-UTF-16LE-BOM", "UTF-32")) {
+                assertThatThrownBy(() -> cluster.check("wallets", "{\"key\":\"é\"}".getBytes(encoding)))
+                        .hasMessageStartingWith("line 1: ")
+                        .hasMessageContaining("save the file as UTF-8");
+            }
             String export = Files.readString(Path.of("src/test/resources/export-1.jsonl"));
             assertThatThrownBy(() -> cluster.load("wallets", export.substring(0, export.lastIndexOf('{'))))
                     .hasMessageContaining("truncated");

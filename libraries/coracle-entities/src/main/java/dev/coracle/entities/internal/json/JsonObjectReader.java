@@ -10,6 +10,7 @@ import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.Reader;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a sequence of JSON objects, one at a time, as maps, lists, strings, booleans and {@link Numeral}s. The objects may
- * span lines, and may be enclosed in an array. The parser detects byte order marks and UTF-16.
+ * span lines, and may be enclosed in an array. The input must be in UTF-8, and may have a byte order mark.
  */
 public final class JsonObjectReader {
     /**
@@ -73,6 +74,10 @@ public final class JsonObjectReader {
     public JsonObjectReader(InputStream file) throws IOException {
         in = new CheckedInputStream(file, new CRC32C());
         parser = JSON.createParser(in);
+        // Jackson skips a byte order mark, and needs a Reader only for an encoding other than UTF-8.
+        if (parser.getInputSource() instanceof Reader) {
+            throw new IOException("line 1: is not text in UTF-8; save the file as UTF-8");
+        }
     }
 
     /** Returns the number of the line on which the last object began. */
