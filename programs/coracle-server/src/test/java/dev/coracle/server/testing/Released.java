@@ -67,8 +67,17 @@ public final class Released {
         return rank < 0 ? ORDER.size() : rank;
     }
 
-    /** Returns the newest release that has jars, which is the only one that runs beside this build. */
+    /**
+     * Returns the folder with the jars that run beside this build. CI builds the newest release, and names its jars in the
+     * property {@code coracle.release.jars}. Without that property, the result is that of {@link #newestStored}.
+     */
     public static List<Path> newest() throws IOException {
+        String jars = System.getProperty("coracle.release.jars");
+        return jars == null ? newestStored() : List.of(Path.of(jars));
+    }
+
+    /** Returns the newest release whose jars are stored with its data. */
+    public static List<Path> newestStored() throws IOException {
         List<Path> versions = versionsWith(JAR);
         return List.of(versions.get(versions.size() - 1));
     }
