@@ -222,8 +222,10 @@ class ClientFaultsTest {
     void snapshotsAndBackupsDoNotSettleForASnapshotInProgress(boolean atLeader, boolean remote) throws Exception {
         int host = atLeader ? leader : follower;
         ClusterClient operator = operator(host);
-        cluster.internals().processes().host(host).setSlowSnapshots(SECOND.toNanos());
         cluster.member(leader).propose("earlier").join();
+        cluster.internals().processes().host(host).setSlowSnapshots(SECOND.toNanos());
+        // The delay applies once the idle snapshot thread has woken up.
+        cluster.run(Duration.ofMillis(110));
         CompletableFuture<Long> earlier = cluster.member(host).snapshot();
         cluster.run(Duration.ofMillis(20));
         long index =

@@ -266,7 +266,7 @@ class HostTransportTest {
         assertThat(order).containsExactly(0L, 1L, 2L, 3L, 4L, 1L, 2L, 3L, 4L, 1L, 2L, 3L, 4L, 1L, 2L, 3L, 4L);
     }
 
-    /** The bytes are those that the first version with hosts wrote. */
+    /** The bytes are those that the first version with hosts wrote. Handshakes now also state a level. */
     @Test
     void theFormatsOfHostsStayTheSame() throws Exception {
         List<Batch> frame = List.of(
@@ -282,7 +282,9 @@ class HostTransportTest {
         assertThat(FRAMES.decode(HexFormat.of().parseHex(frameHex)))
                 .usingRecursiveComparison()
                 .isEqualTo(frame);
-        assertThat(HexFormat.of().formatHex(heads.encode(head))).isEqualTo(headHex);
+        String withLevel = headHex.replace("0a2008", "0a2208").replace("e9073802", "e9073802680a");
+        assertThat(HexFormat.of().formatHex(heads.encode(head))).isEqualTo(withLevel);
+        assertThat(heads.decode(HexFormat.of().parseHex(withLevel))).isEqualTo(head);
         assertThat(heads.decode(HexFormat.of().parseHex(headHex))).isEqualTo(head);
     }
 }

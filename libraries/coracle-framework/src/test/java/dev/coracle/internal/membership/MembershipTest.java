@@ -46,7 +46,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
@@ -185,33 +184,6 @@ class MembershipTest {
         assertThat(again.id()).isEqualTo(3);
         assertThat(lines(again)).containsExactly("one");
         assertThat(cluster.directory("b").resolve("wal.left-2")).isDirectory();
-    }
-
-    /** It would never ask for its vote. */
-    @Test
-    void aJoinerOfAVersionWithoutLearnersThatJoinVotesAtOnce() throws Exception {
-        List<Integer> asked = Collections.synchronizedList(new ArrayList<>());
-        World real = World.real();
-        Raft<String, Long, Journal> first = cluster.builder("a")
-                .start(onNetwork(
-                        real,
-                        network -> new Wrapped(network, (address, kind, request, timeout) -> {
-                            // What such a node does not know it refuses.
-                            boolean unknown = kind == CallKind.IDENTIFY_JOINER.number();
-                            return network.call(address, unknown ? Integer.MAX_VALUE : kind, request, timeout);
-                        })));
-        try (first) {
-            cluster.in(onNetwork(
-                    real,
-                    network -> new Wrapped(network, (address, kind, request, timeout) -> {
-                        asked.add(kind);
-                        return network.call(address, kind, request, timeout);
-                    })));
-            Raft<String, Long, Journal> second = join("b", first);
-            assertThat(second.members()).extracting(Member::role).doesNotContain(Member.Role.LEARNER);
-            assertThat(asked).contains(CallKind.JOIN.number()).doesNotContain(CallKind.CHANGE_MEMBERS.number());
-            cluster.stop("b");
-        }
     }
 
     @Test

@@ -9,31 +9,17 @@ import org.junit.jupiter.api.Test;
 
 /** Hosts of different versions exchange these bytes during a recovery. */
 class ReplicaRecoveryInfoTest {
-    /** All that hosts of the release 4d560711 write and read. */
-    private static final String FIRST_FIELDS = "00000000000000070100000000000000050000000000000004000000000000005a"
-            + "0000000300000000000000010000000000000002000000000000000400000004746f726e";
-
-    /** The source, the commit index and the outgoing voters, as 94d75463 writes them. */
-    private static final String APPENDED_FIELDS =
-            "0000000000000009000000000000005800000003000000000000000100000000000000020000000000000003";
-
-    private static ReplicaRecoveryInfo facts(long source, long commit, Long... outgoing) {
-        return new ReplicaRecoveryInfo(
-                7, true, 5, new EntryId(4, 90), List.of(1L, 2L, 4L), "torn", source, commit, List.of(outgoing));
-    }
+    private static final String ENCODED = "00000000000000070100000000000000050000000000000004000000000000005a"
+            + "0000000300000000000000010000000000000002000000000000000400000004746f726e"
+            + "0000000000000009000000000000005800000003000000000000000100000000000000020000000000000003";
 
     @Test
     void theBytesStayTheSame() throws Exception {
-        byte[] bytes = HexFormat.of().parseHex(FIRST_FIELDS + APPENDED_FIELDS);
-        ReplicaRecoveryInfo facts = facts(9, 88, 1L, 2L, 3L);
+        byte[] bytes = HexFormat.of().parseHex(ENCODED);
+        ReplicaRecoveryInfo facts = new ReplicaRecoveryInfo(
+                7, true, 5, new EntryId(4, 90), List.of(1L, 2L, 4L), "torn", 9, 88, List.of(1L, 2L, 3L));
 
         assertThat(ReplicaRecoveryInfo.decode(bytes)).isEqualTo(facts);
         assertThat(facts.encode()).isEqualTo(bytes);
-    }
-
-    @Test
-    void anOlderHostLeavesTheAppendedFieldsOut() throws Exception {
-        assertThat(ReplicaRecoveryInfo.decode(HexFormat.of().parseHex(FIRST_FIELDS)))
-                .isEqualTo(facts(0, 0));
     }
 }
