@@ -36,6 +36,7 @@
     <module>libraries/coracle-store</module>
     <module>libraries/coracle-etcd</module>
     <module>testing/coracle-testkit</module>
+    <module>verification/coracle-scenarios</module>
     <module>libraries/coracle-rocksdb</module>
     <module>libraries/coracle-entities</module>
     <module>testing/coracle-junit</module>
@@ -144,6 +145,7 @@
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-server</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-examples</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-benchmarks</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.coracle</groupId><artifactId>coracle-scenarios</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>
       <dependency><groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>${junit.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>io.grpc</groupId><artifactId>grpc-bom</artifactId><version>${grpc.version}</version><type>pom</type><scope>import</scope></dependency>
@@ -334,12 +336,11 @@
               <legacyMode>true</legacyMode>
               <!-- Replaces the source path, on which javadoc would find a module-info all the same. -->
               <additionalOptions>-sourcepath target</additionalOptions>
-              <skippedModules>coracle-benchmarks,coracle-cli,coracle-examples,coracle-server,coracle-test-support</skippedModules>
+              <skippedModules>coracle-benchmarks,coracle-cli,coracle-examples,coracle-scenarios,coracle-server,coracle-test-support</skippedModules>
               <!-- What the modules do not export. -->
               <sourceFileExcludes>
                 <sourceFileExclude>module-info.java</sourceFileExclude>
                 <sourceFileExclude>**/internal/**</sourceFileExclude>
-                <sourceFileExclude>dev/coracle/contracts/mutants/**</sourceFileExclude>
                 <sourceFileExclude>dev/coracle/node/host/**</sourceFileExclude>
                 <sourceFileExclude>dev/coracle/node/text/**</sourceFileExclude>
                 <sourceFileExclude>dev/coracle/node/transport/**</sourceFileExclude>
@@ -589,6 +590,7 @@
               <excludeArtifacts>
                 <excludeArtifact>coracle-parent</excludeArtifact>
                 <excludeArtifact>coracle-test-support</excludeArtifact>
+                <excludeArtifact>coracle-scenarios</excludeArtifact>
                 <excludeArtifact>coracle-server</excludeArtifact>
                 <excludeArtifact>coracle-examples</excludeArtifact>
                 <excludeArtifact>coracle-benchmarks</excludeArtifact>

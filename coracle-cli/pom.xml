@@ -22,7 +22,7 @@
   </dependencyManagement>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-sim</artifactId></dependency>
-    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-testkit</artifactId></dependency>
+    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-scenarios</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-benchmarks</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-etcd</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-examples</artifactId></dependency>

@@ -18,7 +18,6 @@
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-sim</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-store</artifactId></dependency>
-    <!-- Plants bugs below the simulated clusters. -->
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-contracts</artifactId><scope>test</scope></dependency>
     <!-- If the application has it, simulated members are muted. -->
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>provided</scope></dependency>

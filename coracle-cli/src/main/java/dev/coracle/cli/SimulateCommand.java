@@ -2,6 +2,7 @@ package dev.coracle.cli;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import dev.coracle.scenarios.Scenarios;
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.SeedReport;
 import dev.coracle.testkit.Shrunk;
@@ -186,24 +187,24 @@ final class SimulateCommand implements Callable<Integer> {
 
     private Simulation<?, ?, ?> chosenSimulation() {
         if (bank) {
-            return Simulation.ofBank();
+            return Scenarios.ofBank();
         }
         if (placement) {
-            return Simulation.ofPlacement();
+            return Scenarios.ofPlacement();
         }
         if (effects) {
-            return Simulation.ofEffects();
+            return Scenarios.ofEffects();
         }
         if (store) {
-            return Simulation.ofSharedStructures();
+            return Scenarios.ofSharedStructures();
         }
         if (hosts) {
-            return Simulation.ofHosts();
+            return Scenarios.ofHosts();
         }
         if (pods) {
-            return Simulation.ofPods();
+            return Scenarios.ofPods();
         }
-        return disk ? Simulation.ofRegistersOnDisk() : Simulation.ofRegisters();
+        return disk ? Scenarios.ofRegistersOnDisk() : Scenarios.ofRegisters();
     }
 
     private void require(boolean holds, String otherwise) {

@@ -137,7 +137,7 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                         "snapshots",
                         "raftify",
                         "server"),
-                List.of(root + ".etcd", root + ".testkit"));
+                List.of(root + ".etcd", root + ".testkit", root + ".scenarios"));
     }
 
     static PackageOrder ofEtcd(String root) {
@@ -152,7 +152,7 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                 root + ".store",
                 List.of("StoreInspector", "Store$Builder"),
                 List.of("model", "wire", "client", "member", "lock", "facade"),
-                List.of(root + ".testkit", root + ".etcd", root + ".junit"));
+                List.of(root + ".testkit", root + ".scenarios", root + ".etcd", root + ".junit"));
     }
 
     static PackageOrder ofEntities(String root) {
@@ -178,19 +178,8 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
         return new PackageOrder(
                 root + ".testkit",
                 List.of("Simulation", "SimulatedCluster", "SimulatedHosts", "SimulatedStore"),
-                List.of(
-                        "base",
-                        "world",
-                        "fault",
-                        "check",
-                        "application",
-                        "store",
-                        "effects",
-                        "cluster",
-                        "nemesis",
-                        "operations",
-                        "bank",
-                        "run"));
+                List.of("base", "world", "fault", "check", "application", "cluster", "nemesis", "run"),
+                List.of(root + ".scenarios"));
     }
 
     static PackageOrder ofServer(String root) {

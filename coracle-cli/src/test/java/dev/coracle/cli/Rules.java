@@ -166,6 +166,7 @@ record Rules(String root) {
                         root + ".store..",
                         root + ".entities..",
                         root + ".testkit..",
+                        root + ".scenarios..",
                         root + ".sim..")
                 .and(DescribedPredicate.describe(
                         "are not among " + outside,
@@ -270,6 +271,18 @@ record Rules(String root) {
                     "transport-grpc",
                     "framework",
                     "store"),
+            new Module(
+                    "scenarios",
+                    ".scenarios..",
+                    "core",
+                    "codec",
+                    "node",
+                    "wal",
+                    "sim",
+                    "transport-grpc",
+                    "framework",
+                    "store",
+                    "testkit"),
             new Module(
                     "server",
                     ".server..",

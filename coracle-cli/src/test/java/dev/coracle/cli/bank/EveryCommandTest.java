@@ -3,7 +3,7 @@ package dev.coracle.cli.bank;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.commands.ClusterCommand;
-import dev.coracle.testkit.internal.operations.AdminOperationType;
+import dev.coracle.scenarios.operations.AdminOperationType;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.entities.internal.shard.ShardAccess;
 import dev.coracle.entities.simulation.EntityBank;
-import dev.coracle.testkit.internal.bank.InMemoryAccount;
-import dev.coracle.testkit.internal.bank.SimulatedBank;
-import dev.coracle.testkit.internal.operations.AdminOperationType;
-import dev.coracle.testkit.internal.operations.AdminScenarioRunner;
-import dev.coracle.testkit.internal.run.AdminOperationsSimulation;
+import dev.coracle.scenarios.bank.InMemoryAccount;
+import dev.coracle.scenarios.bank.SimulatedBank;
+import dev.coracle.scenarios.operations.AdminOperationType;
+import dev.coracle.scenarios.operations.AdminScenarioRunner;
+import dev.coracle.scenarios.run.AdminOperationsSimulation;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.HashSet;

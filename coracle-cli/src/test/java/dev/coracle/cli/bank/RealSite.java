@@ -5,7 +5,7 @@ import dev.coracle.StartException;
 import dev.coracle.StateMachine;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.StorageException;
-import dev.coracle.testkit.internal.operations.TestClusterMachines;
+import dev.coracle.scenarios.operations.TestClusterMachines;
 import dev.coracle.testsupport.Ports;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;

@@ -2,10 +2,10 @@ package dev.coracle.cli.bank;
 
 import dev.coracle.node.StorageException;
 import dev.coracle.rocksdb.RocksDbStateMachine;
-import dev.coracle.testkit.internal.bank.AccountStateMachine;
-import dev.coracle.testkit.internal.bank.BankBusinessLogic;
-import dev.coracle.testkit.internal.bank.Booking;
-import dev.coracle.testkit.internal.bank.Command;
+import dev.coracle.scenarios.bank.AccountStateMachine;
+import dev.coracle.scenarios.bank.BankBusinessLogic;
+import dev.coracle.scenarios.bank.Booking;
+import dev.coracle.scenarios.bank.Command;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

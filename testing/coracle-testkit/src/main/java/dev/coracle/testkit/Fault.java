@@ -164,7 +164,7 @@ public enum Fault {
      * sometimes halfway through.
      *
      * <p>The faults from this constant through {@link #NEW_LEADER_IN_TRANSFER} need an on-disk state machine, so only
-     * {@link Simulation#ofRegistersOnDisk} and {@link Simulation#ofHosts()} inject them.
+     * Coracle's own simulations inject them.
      */
     FAILED_CHECKPOINT,
     /** A host loses power while its member writes or receives a checkpoint (a snapshot made of files). */

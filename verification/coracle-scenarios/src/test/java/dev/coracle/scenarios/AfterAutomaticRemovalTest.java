@@ -1,4 +1,4 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
@@ -18,7 +18,7 @@ import dev.coracle.StoppedHost;
 import dev.coracle.StoppedMember;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.StorageException;
-import dev.coracle.testkit.internal.application.RegisterStateMachine;
+import dev.coracle.scenarios.registers.RegisterStateMachine;
 import dev.coracle.testkit.internal.world.SimProcess;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.io.ByteArrayInputStream;

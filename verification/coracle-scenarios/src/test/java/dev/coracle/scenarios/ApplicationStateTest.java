@@ -1,10 +1,12 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Codec;
 import dev.coracle.GroupType;
-import dev.coracle.testkit.internal.application.RegisterStateMachine;
+import dev.coracle.scenarios.registers.RegisterStateMachine;
+import dev.coracle.testkit.SimulatedCluster;
+import dev.coracle.testkit.SimulatedHosts;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -1,11 +1,12 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Codec;
 import dev.coracle.GroupType;
 import dev.coracle.RaftStatus;
-import dev.coracle.testkit.internal.application.RegisterStateMachine;
+import dev.coracle.scenarios.registers.RegisterStateMachine;
+import dev.coracle.testkit.SimulatedHosts;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import java.time.Duration;
 import java.util.List;

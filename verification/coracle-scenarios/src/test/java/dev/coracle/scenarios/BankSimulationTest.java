@@ -1,8 +1,11 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.testkit.internal.operations.AdminOperationType;
+import dev.coracle.scenarios.operations.AdminOperationType;
+import dev.coracle.testkit.SeedReport;
+import dev.coracle.testkit.Simulation;
+import dev.coracle.testkit.TestkitAccess;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -11,12 +14,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class BankSimulationTest {
-    private static final Simulation<?, ?, ?> ALL = Simulation.ofBank();
+    private static final Simulation<?, ?, ?> ALL = Scenarios.ofBank();
     private static final int MAX_SEEDS = 100;
 
     private static SeedReport run(long seed, Set<String> operations) {
         System.out.println("BankSimulationTest: seed " + seed);
-        return ALL.run(seed, operations::addAll);
+        return TestkitAccess.run(ALL, seed, operations::addAll);
     }
 
     @Test

@@ -1,12 +1,14 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Codec;
 import dev.coracle.Raft;
+import dev.coracle.scenarios.registers.RegisterStateMachine;
 import dev.coracle.sim.SimDisk;
+import dev.coracle.testkit.SimulatedCluster;
+import dev.coracle.testkit.TestkitAccess;
 import dev.coracle.testkit.internal.application.DiskStateMachineFactory;
-import dev.coracle.testkit.internal.application.RegisterStateMachine;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
 import java.io.IOException;
 import java.time.Duration;
@@ -86,13 +88,13 @@ class CheckpointCrashTest {
                 Codec.utf8(),
                 builder -> builder.catchUpEntries(0).segmentBytes(8_192));
         private final DiskStateMachineFactory machines =
-                new DiskStateMachineFactory(cluster.internals().processes(), new SplittableRandom(1));
+                new DiskStateMachineFactory(TestkitAccess.internals(cluster).processes(), new SplittableRandom(1));
         private int written;
         private boolean reached;
 
         Run(int members) {
             assertThat(machines.comesFromHeap()).isFalse();
-            cluster.internals().setDiskMachines(machines);
+            TestkitAccess.internals(cluster).setDiskMachines(machines);
             for (int host = 0; host < members; host++) {
                 cluster.addHost();
             }
@@ -112,7 +114,8 @@ class CheckpointCrashTest {
             int leader = cluster.leader();
             int follower = (leader + 1) % cluster.hosts();
             int victim = act == Act.SEND ? leader : follower;
-            SimDisk disk = cluster.internals().processes().host(victim).disk();
+            SimDisk disk =
+                    TestkitAccess.internals(cluster).processes().host(victim).disk();
             if (act == Act.START) {
                 write();
                 cluster.kill(victim);
@@ -137,7 +140,7 @@ class CheckpointCrashTest {
                 }
             });
             switch (act) {
-                case SNAPSHOT -> cluster.internals().onMember(victim, "Raft.snapshot/0", Raft::snapshot);
+                case SNAPSHOT -> TestkitAccess.internals(cluster).onMember(victim, "Raft.snapshot/0", Raft::snapshot);
                 case START -> start(victim);
                 case RECEIVE, SEND -> cluster.mend();
             }
@@ -148,7 +151,7 @@ class CheckpointCrashTest {
 
             if (end == End.ERROR_THEN_POWER_CUT) {
                 cluster.run(Duration.ofMillis(100));
-                cluster.internals().onMember(victim, "Raft.snapshot/0", Raft::snapshot);
+                TestkitAccess.internals(cluster).onMember(victim, "Raft.snapshot/0", Raft::snapshot);
                 cluster.run(Duration.ofMillis(100));
             }
             cluster.kill(victim);

@@ -1,11 +1,13 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Codec;
+import dev.coracle.scenarios.registers.RegisterStateMachine;
 import dev.coracle.sim.SimDisk;
+import dev.coracle.testkit.SimulatedCluster;
+import dev.coracle.testkit.TestkitAccess;
 import dev.coracle.testkit.internal.application.DiskStateMachineFactory;
-import dev.coracle.testkit.internal.application.RegisterStateMachine;
 import dev.coracle.testkit.internal.application.SimulatedLsmStorage;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
@@ -35,7 +37,7 @@ class CheckpointDamageTest {
             Codec.utf8(),
             builder -> builder.catchUpEntries(0).segmentBytes(8_192));
     private final DiskStateMachineFactory machines =
-            new DiskStateMachineFactory(cluster.internals().processes(), new SplittableRandom(1));
+            new DiskStateMachineFactory(TestkitAccess.internals(cluster).processes(), new SplittableRandom(1));
     private int leader;
     private int behind;
     private int other;
@@ -43,7 +45,7 @@ class CheckpointDamageTest {
     @BeforeEach
     void leaveAFollowerBehind() {
         machines.stopCompactions();
-        cluster.internals().setDiskMachines(machines);
+        TestkitAccess.internals(cluster).setDiskMachines(machines);
         for (int host = 0; host < 3; host++) {
             cluster.addHost();
         }
@@ -75,14 +77,14 @@ class CheckpointDamageTest {
     }
 
     private void awaitCatchUp() {
-        long commit = cluster.internals().node(leader).view().commit();
+        long commit = TestkitAccess.internals(cluster).node(leader).view().commit();
         cluster.startFirst(behind, 3);
-        until(() -> cluster.internals().node(behind) != null
-                && cluster.internals().node(behind).view().applied() >= commit);
+        until(() -> TestkitAccess.internals(cluster).node(behind) != null
+                && TestkitAccess.internals(cluster).node(behind).view().applied() >= commit);
     }
 
     private void failReads(Predicate<Path> which) {
-        cluster.internals().processes().host(leader).disk().setFault((operation, path) -> {
+        TestkitAccess.internals(cluster).processes().host(leader).disk().setFault((operation, path) -> {
             if (operation == SimDisk.Operation.READ
                     && path.startsWith(MemberFilePaths.CHECKPOINTS)
                     && which.test(path)) {
@@ -92,7 +94,7 @@ class CheckpointDamageTest {
     }
 
     private Path first(int host, Path directory) {
-        return directory.resolve(cluster.internals()
+        return directory.resolve(TestkitAccess.internals(cluster)
                 .processes()
                 .host(host)
                 .disk()
@@ -102,9 +104,13 @@ class CheckpointDamageTest {
 
     private void rotTable(int host) {
         Path table = first(host, first(host, MemberFilePaths.CHECKPOINTS).resolve(SimulatedLsmStorage.TABLES));
-        assertThat(cluster.internals().processes().host(host).disk().rot(table, 10, 0))
+        assertThat(TestkitAccess.internals(cluster)
+                        .processes()
+                        .host(host)
+                        .disk()
+                        .rot(table, 10, 0))
                 .isTrue();
-        cluster.internals().setDamaged(host, true);
+        TestkitAccess.internals(cluster).setDamaged(host, true);
     }
 
     @Test
@@ -127,7 +133,7 @@ class CheckpointDamageTest {
                 .singleElement()
                 .asString()
                 .contains(".table failed", "Input/output error");
-        cluster.internals().processes().host(leader).disk().clearFault();
+        TestkitAccess.internals(cluster).processes().host(leader).disk().clearFault();
         cluster.run(PATIENCE);
         assertThat(cluster.member(leader).status().warnings()).isEmpty();
     }

@@ -1,13 +1,15 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Codec;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
+import dev.coracle.scenarios.registers.RegisterStateMachine;
 import dev.coracle.sim.SimDisk;
+import dev.coracle.testkit.SimulatedCluster;
+import dev.coracle.testkit.TestkitAccess;
 import dev.coracle.testkit.internal.application.DiskStateMachineFactory;
-import dev.coracle.testkit.internal.application.RegisterStateMachine;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.testkit.internal.world.SnapshotReceiverLimits;
 import dev.coracle.wal.FileSnapshotStore;
@@ -52,18 +54,20 @@ class CheckpointRoomTest {
             cluster.member(successor).snapshot().join();
 
             SnapshotReceiverLimits reception =
-                    cluster.internals().processes().host(behind).reception();
+                    TestkitAccess.internals(cluster).processes().host(behind).reception();
             reception.limitRoom(Assertions::fail);
             reception.setDelays(new SplittableRandom(seed));
-            reception.atNextBegin(() -> cluster.internals()
+            reception.atNextBegin(() -> TestkitAccess.internals(cluster)
                     .onMember(
                             leader,
                             "Raft.transferLeadership/1",
-                            raft -> raft.transferLeadership(cluster.internals().id(successor))));
+                            raft -> raft.transferLeadership(
+                                    TestkitAccess.internals(cluster).id(successor))));
             cluster.mend();
 
             until(cluster, () -> machines.counts().installed() > 0 && cluster.leader() == successor);
-            SimDisk disk = cluster.internals().processes().host(behind).disk();
+            SimDisk disk =
+                    TestkitAccess.internals(cluster).processes().host(behind).disk();
             until(cluster, () -> disk.durableNames(MemberFilePaths.SNAPSHOTS).size() == 1);
         }
     }
@@ -74,7 +78,7 @@ class CheckpointRoomTest {
             DiskStateMachineFactory machines = start(cluster);
             int leader = cluster.leader();
             int behind = (leader + 1) % 3;
-            cluster.internals().processes().host(behind).disk().setHardLinks(false);
+            TestkitAccess.internals(cluster).processes().host(behind).disk().setHardLinks(false);
             cluster.member(leader).propose("put filler " + "x".repeat(60_000)).join();
             cluster.member(behind).snapshot().join();
             // Compactions remove the large value from the state, but not from the checkpoint.
@@ -83,7 +87,11 @@ class CheckpointRoomTest {
             write(cluster, 200);
             cluster.member(leader).snapshot().join();
 
-            cluster.internals().processes().host(behind).reception().limitRoom(Assertions::fail);
+            TestkitAccess.internals(cluster)
+                    .processes()
+                    .host(behind)
+                    .reception()
+                    .limitRoom(Assertions::fail);
             cluster.mend();
 
             until(cluster, () -> machines.counts().installed() > 0);
@@ -94,7 +102,8 @@ class CheckpointRoomTest {
     void aJoinerWithAnEmptyLogDeletesTheCheckpointThatItReceived() throws Exception {
         try (SimulatedCluster<String, String> cluster = newCluster(1)) {
             int joiner = killJoinerWithCheckpoint(cluster);
-            SimDisk disk = cluster.internals().processes().host(joiner).disk();
+            SimDisk disk =
+                    TestkitAccess.internals(cluster).processes().host(joiner).disk();
 
             startAloneWithEmptyLog(disk);
 
@@ -107,7 +116,8 @@ class CheckpointRoomTest {
     void aJoinerWithAnEmptyLogKeepsACheckpointThatWasThereBeforeIt() throws Exception {
         try (SimulatedCluster<String, String> cluster = newCluster(1)) {
             int joiner = killJoinerWithCheckpoint(cluster);
-            SimDisk disk = cluster.internals().processes().host(joiner).disk();
+            SimDisk disk =
+                    TestkitAccess.internals(cluster).processes().host(joiner).disk();
             removeLog(disk);
             disk.remove(MemberFilePaths.DIRECTORY.resolve("cluster"));
             cluster.startJoining(joiner, List.of(0, 1, 2));
@@ -128,14 +138,14 @@ class CheckpointRoomTest {
         SimDisk disk;
         try (SimulatedCluster<String, String> former = newCluster(1)) {
             int joiner = killJoinerWithCheckpoint(former);
-            disk = former.internals().processes().host(joiner).disk();
+            disk = TestkitAccess.internals(former).processes().host(joiner).disk();
         }
         removeLog(disk);
         disk.remove(MemberFilePaths.DIRECTORY.resolve("cluster"));
         try (SimulatedCluster<String, String> cluster = newCluster(2)) {
             start(cluster);
             int joiner = cluster.addHost();
-            cluster.internals().processes().host(joiner).replaceDisk(disk);
+            TestkitAccess.internals(cluster).processes().host(joiner).replaceDisk(disk);
             cluster.startJoining(joiner, List.of(0, 1, 2));
             until(cluster, () -> disk.durableNames(MemberFilePaths.DIRECTORY).contains("wal.synced"));
             cluster.isolate(joiner);
@@ -153,7 +163,8 @@ class CheckpointRoomTest {
     void aMemberThatHasLostItsLogKeepsItsCheckpoint() throws Exception {
         try (SimulatedCluster<String, String> cluster = newCluster(1)) {
             int joiner = killJoinerWithCheckpoint(cluster);
-            SimDisk disk = cluster.internals().processes().host(joiner).disk();
+            SimDisk disk =
+                    TestkitAccess.internals(cluster).processes().host(joiner).disk();
             cluster.startJoining(joiner, List.of(0, 1, 2));
             until(cluster, () -> cluster.member(joiner) != null);
             cluster.kill(joiner);
@@ -171,7 +182,7 @@ class CheckpointRoomTest {
         write(cluster, 20);
         cluster.member(cluster.leader()).snapshot().join();
         int joiner = cluster.addHost();
-        var processes = cluster.internals().processes();
+        var processes = TestkitAccess.internals(cluster).processes();
         processes.host(joiner).reception().killAtNextStored(() -> processes.kill(joiner));
         cluster.startJoining(joiner, List.of(0, 1, 2));
         until(cluster, () -> !cluster.isUp(joiner));
@@ -188,11 +199,11 @@ class CheckpointRoomTest {
         WalLogStore.open(files, MemberFilePaths.LOG, snapshots, WalOptions.DEFAULTS.withSegmentBytes(65_536))
                 .close();
         try (SimulatedCluster<String, String> alone = newCluster(1)) {
-            alone.internals()
-                    .setDiskMachines(
-                            new DiskStateMachineFactory(alone.internals().processes(), new SplittableRandom(1)));
+            TestkitAccess.internals(alone)
+                    .setDiskMachines(new DiskStateMachineFactory(
+                            TestkitAccess.internals(alone).processes(), new SplittableRandom(1)));
             IntStream.range(0, 4).forEach(host -> alone.addHost());
-            alone.internals().processes().host(3).replaceDisk(disk);
+            TestkitAccess.internals(alone).processes().host(3).replaceDisk(disk);
             alone.startJoining(3, List.of(0, 1, 2));
             alone.run(Duration.ofSeconds(1));
             assertThat(alone.startFailure(3)).isNull();
@@ -212,9 +223,9 @@ class CheckpointRoomTest {
 
     private static DiskStateMachineFactory start(SimulatedCluster<String, String> cluster) {
         DiskStateMachineFactory machines =
-                new DiskStateMachineFactory(cluster.internals().processes(), new SplittableRandom(1));
+                new DiskStateMachineFactory(TestkitAccess.internals(cluster).processes(), new SplittableRandom(1));
         assertThat(machines.comesFromHeap()).isFalse();
-        cluster.internals().setDiskMachines(machines);
+        TestkitAccess.internals(cluster).setDiskMachines(machines);
         IntStream.range(0, 3).forEach(host -> cluster.addHost());
         IntStream.range(0, 3).forEach(host -> cluster.startFirst(host, 3));
         until(cluster, () -> cluster.leader() >= 0);

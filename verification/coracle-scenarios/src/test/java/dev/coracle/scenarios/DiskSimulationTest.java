@@ -1,4 +1,4 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -34,7 +34,7 @@ class DiskSimulationTest {
 
     @Test
     void theSameSeedGivesTheSameRun() {
-        assertThat(SeedRange.hash(Simulation.ofRegistersOnDisk().run(1)))
+        assertThat(SeedRange.hash(Scenarios.ofRegistersOnDisk().run(1)))
                 .isEqualTo(sum.hashes().get(1L));
     }
 }

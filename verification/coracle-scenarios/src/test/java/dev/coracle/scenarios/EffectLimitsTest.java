@@ -1,4 +1,4 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -11,6 +11,8 @@ import dev.coracle.RaftHostBuilder;
 import dev.coracle.effects.Once;
 import dev.coracle.effects.Publisher;
 import dev.coracle.effects.Topic;
+import dev.coracle.testkit.SimulatedHosts;
+import dev.coracle.testkit.TestkitAccess;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -41,7 +43,7 @@ class EffectLimitsTest {
 
     private void start(GroupType<String, Long, Reminders> type, Consumer<RaftHostBuilder> settings) {
         hosts = new SimulatedHosts(1, 1, builder -> {
-                    hosts.processes().process(0).setHeap(new Heap(HEAP_BYTES, true, 0));
+                    TestkitAccess.processes(hosts).process(0).setHeap(new Heap(HEAP_BYTES, true, 0));
                     settings.accept(builder);
                 })
                 .group("a", type, Codec.utf8(), Codec.int64())
@@ -53,11 +55,11 @@ class EffectLimitsTest {
     }
 
     private <T> T await(CompletableFuture<T> call) {
-        return Reminders.await(hosts.processes(), call);
+        return Reminders.await(TestkitAccess.processes(hosts), call);
     }
 
     private void until(BooleanSupplier condition) {
-        Reminders.until(hosts.processes(), condition);
+        Reminders.until(TestkitAccess.processes(hosts), condition);
     }
 
     private long limitOfOther(int part) {
@@ -93,7 +95,8 @@ class EffectLimitsTest {
         for (var caller : List.of(group, session, hosts.host(0).client("a", SMALL))) {
             assertThatThrownBy(() -> await(caller.propose("timer more"))).hasMessageContaining("its timers take");
             await(caller.propose("cancel none"));
-            await(caller.propose("cancel none", Once.key("k" + hosts.processes().time())));
+            await(caller.propose(
+                    "cancel none", Once.key("k" + TestkitAccess.processes(hosts).time())));
         }
         await(other.propose("send a cancel small"));
         until(() -> group.effectsStatus().timers() == 1);

@@ -1,7 +1,10 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.testkit.SeedReport;
+import dev.coracle.testkit.Simulation;
+import dev.coracle.testkit.TestkitAccess;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -9,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class EffectsSimulationTest {
-    private static final Simulation<?, ?, ?> ALL = Simulation.ofEffects();
+    private static final Simulation<?, ?, ?> ALL = Scenarios.ofEffects();
     private static final int LONG_SEEDS = 12;
     private static final int MAX_SEEDS = 100;
 
@@ -24,7 +27,7 @@ class EffectsSimulationTest {
 
     private static SeedReport run(long seed, Set<String> calls) {
         System.out.println("EffectsSimulationTest: seed " + seed);
-        return ALL.run(seed, calls::addAll);
+        return TestkitAccess.run(ALL, seed, calls::addAll);
     }
 
     @Test

@@ -1,8 +1,10 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.coracle.testkit.Simulation;
+import dev.coracle.testkit.Violation;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;

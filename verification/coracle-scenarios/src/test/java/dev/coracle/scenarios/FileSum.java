@@ -1,10 +1,11 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import dev.coracle.Codec;
 import dev.coracle.EntryInfo;
 import dev.coracle.StateMachine;
 import dev.coracle.effects.ActiveStateMachine;
 import dev.coracle.effects.Effects;
+import dev.coracle.testkit.FileWorkload;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;

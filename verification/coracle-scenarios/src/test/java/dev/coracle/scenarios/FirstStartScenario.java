@@ -1,7 +1,11 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import dev.coracle.Codec;
 import dev.coracle.Raft;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.SimulatedCluster;
+import dev.coracle.testkit.TestkitAccess;
+import dev.coracle.testkit.Violation;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -41,7 +45,10 @@ public final class FirstStartScenario {
 
     private void run() {
         for (int host = 0; host <= FOUNDERS; host++) {
-            cluster.internals().processes().host(cluster.addHost()).setSlowSnapshots(random.nextLong(500_000_000));
+            TestkitAccess.internals(cluster)
+                    .processes()
+                    .host(cluster.addHost())
+                    .setSlowSnapshots(random.nextLong(500_000_000));
         }
         int late = FOUNDERS - 1;
         for (int host = 0; host < late; host++) {

@@ -1,7 +1,8 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import dev.coracle.Codec;
 import dev.coracle.StateMachine;
+import dev.coracle.testkit.Workload;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.random.RandomGenerator;

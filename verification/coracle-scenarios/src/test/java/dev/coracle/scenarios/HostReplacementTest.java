@@ -1,4 +1,4 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -11,8 +11,8 @@ import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.RaftStatus;
 import dev.coracle.internal.hosts.RunningHost;
+import dev.coracle.scenarios.registers.RegisterStateMachine;
 import dev.coracle.sim.SimDisk;
-import dev.coracle.testkit.internal.application.RegisterStateMachine;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.cluster.HostedGroupTracker;
 import dev.coracle.testkit.internal.cluster.MultiGroupCluster;

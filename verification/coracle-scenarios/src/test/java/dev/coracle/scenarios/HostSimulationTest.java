@@ -1,9 +1,13 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.HostClient;
 import dev.coracle.RaftHost;
+import dev.coracle.testkit.Fault;
+import dev.coracle.testkit.SeedReport;
+import dev.coracle.testkit.Simulation;
+import dev.coracle.testkit.TestkitAccess;
 import dev.coracle.testkit.internal.nemesis.GroupFaults;
 import java.util.EnumSet;
 import java.util.HashSet;
@@ -15,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** Some worlds with hosts. {@code ./coracle simulate --hosts} runs any others. */
 class HostSimulationTest {
-    private static final Simulation<?, ?, ?> ALL = Simulation.ofHosts();
+    private static final Simulation<?, ?, ?> ALL = Scenarios.ofHosts();
 
     /** A seed with few groups. */
     private static final int SMALL_SEED = 1;
@@ -27,7 +31,7 @@ class HostSimulationTest {
 
     private static SeedReport run(long seed, Set<String> calls) {
         System.out.println("HostSimulationTest: seed " + seed);
-        return ALL.run(seed, calls::addAll);
+        return TestkitAccess.run(ALL, seed, calls::addAll);
     }
 
     @Test

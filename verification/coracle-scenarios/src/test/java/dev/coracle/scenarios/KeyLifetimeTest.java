@@ -1,4 +1,4 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,6 +10,8 @@ import dev.coracle.Raft;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.Usage;
 import dev.coracle.effects.Once;
+import dev.coracle.testkit.SimulatedHosts;
+import dev.coracle.testkit.TestkitAccess;
 import java.time.Duration;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
@@ -143,7 +145,7 @@ class KeyLifetimeTest {
         type = groupType;
         hosts = new SimulatedHosts(1, count, builder -> {
             if (groups > 1) {
-                hosts.processes().process(0).setHeap(new Heap(HEAP_BYTES, true, 0));
+                TestkitAccess.processes(hosts).process(0).setHeap(new Heap(HEAP_BYTES, true, 0));
             }
             settings.accept(builder);
         });
@@ -160,7 +162,8 @@ class KeyLifetimeTest {
     /** Advances the wall clocks without simulating the ticks in between. */
     private void skip(Duration time) {
         skipped = skipped.plus(time);
-        IntStream.range(0, count).forEach(host -> hosts.processes().host(host).setCalendar(skipped.toMillis()));
+        IntStream.range(0, count)
+                .forEach(host -> TestkitAccess.processes(hosts).host(host).setCalendar(skipped.toMillis()));
     }
 
     private Raft<String, Long, ?> replica(int group) {
@@ -168,7 +171,7 @@ class KeyLifetimeTest {
     }
 
     private long propose(int group, String key) {
-        return Reminders.await(hosts.processes(), replica(group).propose("now", Once.key(key)));
+        return Reminders.await(TestkitAccess.processes(hosts), replica(group).propose("now", Once.key(key)));
     }
 
     private void proposeNew(int group) {

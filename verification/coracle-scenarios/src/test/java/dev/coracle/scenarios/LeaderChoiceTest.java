@@ -1,8 +1,10 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Codec;
+import dev.coracle.testkit.SimulatedCluster;
+import dev.coracle.testkit.TestkitAccess;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.cluster.MultiGroupCluster;
 import java.time.Duration;
@@ -281,7 +283,7 @@ class LeaderChoiceTest {
                             timers.member(host).setApplicationRunning(false).join());
             int elections = timers.elections();
 
-            timers.internals()
+            TestkitAccess.internals(timers)
                     .processes()
                     .host(0)
                     .setCalendar(Duration.ofDays(365).toMillis());

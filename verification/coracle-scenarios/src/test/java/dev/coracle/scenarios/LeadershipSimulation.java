@@ -1,5 +1,6 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
+import dev.coracle.testkit.SimulatedCluster;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

@@ -1,4 +1,4 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import dev.coracle.Codec;
 import dev.coracle.GroupType;
@@ -8,7 +8,7 @@ import dev.coracle.RaftStatus;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.RaftNode;
 import dev.coracle.raft.ConfState;
-import dev.coracle.testkit.internal.application.RegisterStateMachine;
+import dev.coracle.scenarios.registers.RegisterStateMachine;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.cluster.MultiGroupCluster;
 import dev.coracle.testkit.internal.cluster.RaftGroupTracker;

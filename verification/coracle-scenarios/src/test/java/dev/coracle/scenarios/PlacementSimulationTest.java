@@ -1,8 +1,12 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.PlacementStatus;
+import dev.coracle.testkit.SeedReport;
+import dev.coracle.testkit.SimulatedHosts;
+import dev.coracle.testkit.Simulation;
+import dev.coracle.testkit.TestkitAccess;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -35,7 +39,7 @@ class PlacementSimulationTest {
             "HostClient.resumeMoves/0",
             "RaftHost.placement/0");
 
-    private static final Simulation<?, ?, ?> ALL = Simulation.ofPlacement();
+    private static final Simulation<?, ?, ?> ALL = Scenarios.ofPlacement();
     private static final int MAX_SEEDS = 50;
 
     @Test
@@ -45,7 +49,7 @@ class PlacementSimulationTest {
         Set<String> calls = new TreeSet<>();
         for (long seed = 1; seed <= MAX_SEEDS && (seed <= 3 || !calls.containsAll(CALLS)); seed++) {
             System.out.println("PlacementSimulationTest: seed " + seed);
-            SeedReport report = ALL.run(seed, calls::addAll);
+            SeedReport report = TestkitAccess.run(ALL, seed, calls::addAll);
             if (seed == 1) {
                 assertThat(SeedRange.hash(ALL.run(seed))).isEqualTo(SeedRange.hash(report));
             }

@@ -1,4 +1,4 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import dev.coracle.effects.Once;
 import dev.coracle.testkit.internal.check.CallDeadlineChecker;

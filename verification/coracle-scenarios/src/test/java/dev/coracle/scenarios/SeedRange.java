@@ -1,7 +1,11 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import dev.coracle.testkit.Fault;
+import dev.coracle.testkit.SeedReport;
+import dev.coracle.testkit.TestkitAccess;
+import dev.coracle.testkit.Violation;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -105,7 +109,10 @@ final class SeedRange {
 
     private void runOne(long seed) {
         try {
-            add(seed, (onDisk ? Simulation.ofRegistersOnDisk() : Simulation.ofRegisters()).run(seed, calls::addAll));
+            add(
+                    seed,
+                    TestkitAccess.run(
+                            onDisk ? Scenarios.ofRegistersOnDisk() : Scenarios.ofRegisters(), seed, calls::addAll));
         } catch (Violation broken) {
             fail(broken.getMessage() + "\nagain: ./coracle simulate --seed " + seed + " --seeds 1 --trace"
                     + (onDisk ? " --disk" : ""));

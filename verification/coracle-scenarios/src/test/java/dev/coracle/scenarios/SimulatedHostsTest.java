@@ -1,4 +1,4 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -11,9 +11,12 @@ import dev.coracle.Shards;
 import dev.coracle.StateMachine;
 import dev.coracle.ValueStateMachine;
 import dev.coracle.ValueStateMachine.Next;
+import dev.coracle.scenarios.registers.RegisterStateMachine;
 import dev.coracle.sim.SimDisk;
 import dev.coracle.store.Store;
-import dev.coracle.testkit.internal.application.RegisterStateMachine;
+import dev.coracle.testkit.SimulatedHosts;
+import dev.coracle.testkit.TestkitAccess;
+import dev.coracle.testkit.Violation;
 import dev.coracle.wal.WalOptions;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -132,7 +135,7 @@ class SimulatedHostsTest {
             hosts.shards("carts", type, 8, Codec.bytes(), Codec.int64());
             start(hosts, 0);
             Shards<byte[], Long> carts = hosts.host(0).shards("carts", type);
-            SimDisk disk = hosts.disk(0);
+            SimDisk disk = TestkitAccess.disk(hosts, 0);
             writeMebibytes(hosts, carts, 8);
             hosts.host(0).replica("carts/0", type).orElseThrow().snapshot().join();
             assertThat(disk.usedBytes()).isGreaterThan(8 << 20);

@@ -1,7 +1,12 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.testkit.Fault;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.Shrunk;
+import dev.coracle.testkit.Simulation;
+import dev.coracle.testkit.Violation;
 import dev.coracle.testkit.internal.nemesis.CheckpointFaults;
 import java.util.EnumSet;
 import java.util.Set;

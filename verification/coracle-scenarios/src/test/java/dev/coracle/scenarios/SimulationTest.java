@@ -1,4 +1,4 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -7,6 +7,9 @@ import dev.coracle.ClientSession;
 import dev.coracle.ClusterClient;
 import dev.coracle.Raft;
 import dev.coracle.RaftClient;
+import dev.coracle.testkit.SeedReport;
+import dev.coracle.testkit.Simulation;
+import dev.coracle.testkit.TestkitAccess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +30,7 @@ import org.junit.jupiter.api.Test;
 @Tag("jdk")
 @Tag("slow")
 class SimulationTest {
-    private static final Simulation<?, ?, ?> ALL = Simulation.ofRegisters();
+    private static final Simulation<?, ?, ?> ALL = Scenarios.ofRegisters();
 
     /** {@link SimulationLongTest} runs these and many more, and checks that every fault occurs. */
     private static final int SEEDS = Integer.getInteger("coracle.seeds", 4);
@@ -100,7 +103,7 @@ class SimulationTest {
         // Some calls are rare, and any change of timing changes the seeds that make them.
         for (long seed = SEEDS + 1; seed <= SEEDS + 100 && !covered.containsAll(calls); seed++) {
             System.out.println("SimulationTest: seed " + seed);
-            ALL.run(seed, covered::addAll);
+            TestkitAccess.run(ALL, seed, covered::addAll);
         }
 
         assertThat(covered).containsExactlyInAnyOrderElementsOf(calls);

@@ -1,10 +1,10 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import dev.coracle.Codec;
 import dev.coracle.GroupType;
 import dev.coracle.Raft;
 import dev.coracle.StateMachine;
-import dev.coracle.testkit.internal.application.RegisterStateMachine;
+import dev.coracle.scenarios.registers.RegisterStateMachine;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.cluster.MultiGroupCluster;
 import dev.coracle.testkit.internal.cluster.RaftGroupTracker;

@@ -1,10 +1,12 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.RaftException;
-import dev.coracle.testkit.internal.application.RegisterWorkload;
+import dev.coracle.scenarios.registers.RegisterWorkload;
+import dev.coracle.testkit.SimulatedCluster;
+import dev.coracle.testkit.TestkitAccess;
 import java.time.Duration;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -30,7 +32,7 @@ class SlowVerificationTest {
                     .isNotEmpty()
                     .allMatch(text -> text.endsWith("raise the timeout"));
 
-            cluster.internals().processes().host(slow).hangMachine(LONG.toNanos());
+            TestkitAccess.internals(cluster).processes().host(slow).hangMachine(LONG.toNanos());
             assertThat(leader.verify(LONG).join().problems())
                     .singleElement()
                     .asString()

@@ -1,4 +1,4 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,6 +13,8 @@ import dev.coracle.store.LockDirectory;
 import dev.coracle.store.Store;
 import dev.coracle.store.StoreMap;
 import dev.coracle.store.Watch;
+import dev.coracle.testkit.SeedReport;
+import dev.coracle.testkit.TestkitAccess;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -41,7 +43,7 @@ class StoreSimulationTest {
     static void run() {
         for (long seed = 1; seed <= SEEDS; seed++) {
             System.out.println("StoreSimulationTest: seed " + seed);
-            REPORTS.add(Simulation.ofSharedStructures().run(seed, CALLS::addAll));
+            REPORTS.add(TestkitAccess.run(Scenarios.ofSharedStructures(), seed, CALLS::addAll));
         }
     }
 
@@ -72,7 +74,7 @@ class StoreSimulationTest {
         // Some calls are rare, and any change of timing changes the seeds that make them.
         for (long seed = SEEDS + 1; seed <= SEEDS + 100 && !covered.containsAll(calls); seed++) {
             System.out.println("StoreSimulationTest: seed " + seed);
-            Simulation.ofSharedStructures().run(seed, covered::addAll);
+            TestkitAccess.run(Scenarios.ofSharedStructures(), seed, covered::addAll);
         }
         covered.removeIf(call -> call.startsWith("Raft.") || call.startsWith("ClusterClient."));
         assertThat(covered).containsExactlyInAnyOrderElementsOf(calls);
@@ -80,6 +82,6 @@ class StoreSimulationTest {
 
     @Test
     void theSameSeedGivesTheSameRun() {
-        assertThat(Simulation.ofSharedStructures().run(1)).isEqualTo(REPORTS.get(0));
+        assertThat(Scenarios.ofSharedStructures().run(1)).isEqualTo(REPORTS.get(0));
     }
 }

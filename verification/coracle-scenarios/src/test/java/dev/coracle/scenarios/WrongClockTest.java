@@ -1,4 +1,4 @@
-package dev.coracle.testkit;
+package dev.coracle.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.within;
 import dev.coracle.Codec;
 import dev.coracle.Raft;
 import dev.coracle.effects.Once;
+import dev.coracle.testkit.SimulatedCluster;
+import dev.coracle.testkit.SimulatedHosts;
+import dev.coracle.testkit.TestkitAccess;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -25,7 +28,8 @@ class WrongClockTest {
 
     private final SimulatedCluster<String, Long> cluster =
             new SimulatedCluster<>(1, Reminders::new, Codec.utf8(), Codec.int64(), builder -> builder);
-    private final SimulationEnvironment processes = cluster.internals().processes();
+    private final SimulationEnvironment processes =
+            TestkitAccess.internals(cluster).processes();
     private long firstMillis;
     private int leader;
     private int second;
@@ -135,7 +139,7 @@ class WrongClockTest {
     void anIdleHostGivesUpItsGroupsWarnsAndClaimsThemOnlyWhenItsClockIsRight() {
         try (SimulatedHosts hosts =
                 new SimulatedHosts(1, 3, builder -> {}).shards("s", Reminders.TYPE, 3, Codec.utf8(), Codec.int64())) {
-            SimulationEnvironment world = hosts.processes();
+            SimulationEnvironment world = TestkitAccess.processes(hosts);
             BooleanSupplier leads = () -> IntStream.range(0, 3).anyMatch(shard -> hosts.leader("s/" + shard) == 2);
             IntStream.range(0, 3).forEach(hosts::start);
             hosts.run(Duration.ofSeconds(2));
@@ -169,12 +173,12 @@ class WrongClockTest {
             var client = hosts.host(only).client("g", type);
             long before = client.propose("timer a").join();
 
-            hosts.processes().host(only).setCalendar(YEAR);
+            TestkitAccess.processes(hosts).host(only).setCalendar(YEAR);
             assertThat(client.propose("now").join()).isLessThan(before + 60_000);
 
             hosts.kill((only + 1) % 3);
             hosts.kill((only + 2) % 3);
-            hosts.processes().host(only).setCalendar(0);
+            TestkitAccess.processes(hosts).host(only).setCalendar(0);
             assertThat(client.propose("now").join()).isLessThan(before + 60_000);
         }
     }

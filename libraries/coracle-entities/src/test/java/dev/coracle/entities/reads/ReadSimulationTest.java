@@ -2,12 +2,12 @@ package dev.coracle.entities.reads;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.contracts.mutants.Mutant;
-import dev.coracle.contracts.mutants.MutantDetectionHints;
-import dev.coracle.contracts.mutants.MutatingClassLoader;
 import dev.coracle.entities.reads.ReadRun.Promise;
 import dev.coracle.entities.simulation.EntityBugsTest;
 import dev.coracle.internal.command.EntityReadCounters;
+import dev.coracle.testsupport.mutants.Mutant;
+import dev.coracle.testsupport.mutants.MutantDetectionHints;
+import dev.coracle.testsupport.mutants.MutatingClassLoader;
 import java.util.List;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;

@@ -2,7 +2,7 @@ package dev.coracle.entities.schemas;
 
 import static java.util.stream.Collectors.joining;
 
-import dev.coracle.contracts.mutants.MutatingClassLoader;
+import dev.coracle.testsupport.mutants.MutatingClassLoader;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;

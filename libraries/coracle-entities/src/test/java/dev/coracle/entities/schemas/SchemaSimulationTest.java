@@ -2,12 +2,12 @@ package dev.coracle.entities.schemas;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.contracts.mutants.Mutant;
-import dev.coracle.contracts.mutants.MutantDetectionHints;
-import dev.coracle.contracts.mutants.MutatingClassLoader;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.schemas.DataModel.Promise;
 import dev.coracle.entities.simulation.EntityBugsTest;
+import dev.coracle.testsupport.mutants.Mutant;
+import dev.coracle.testsupport.mutants.MutantDetectionHints;
+import dev.coracle.testsupport.mutants.MutatingClassLoader;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.LongStream;

@@ -3,7 +3,7 @@ package dev.coracle.entities.simulation;
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.Event;
 import dev.coracle.entities.Refusal;
-import dev.coracle.testkit.internal.operations.GroupLifecycleChange;
+import dev.coracle.scenarios.operations.GroupLifecycleChange;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

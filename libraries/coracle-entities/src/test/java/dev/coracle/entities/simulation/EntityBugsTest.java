@@ -2,10 +2,10 @@ package dev.coracle.entities.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.contracts.mutants.Mutant;
-import dev.coracle.contracts.mutants.MutantDetectionHints;
-import dev.coracle.contracts.mutants.MutatingClassLoader;
-import dev.coracle.testkit.internal.operations.AdminOperationType;
+import dev.coracle.scenarios.operations.AdminOperationType;
+import dev.coracle.testsupport.mutants.Mutant;
+import dev.coracle.testsupport.mutants.MutantDetectionHints;
+import dev.coracle.testsupport.mutants.MutatingClassLoader;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

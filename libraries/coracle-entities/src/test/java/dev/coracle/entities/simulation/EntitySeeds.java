@@ -1,13 +1,13 @@
 package dev.coracle.entities.simulation;
 
 import dev.coracle.entities.internal.shard.InMemoryShard;
+import dev.coracle.scenarios.operations.AdminOperationType;
+import dev.coracle.scenarios.run.AdminOperationsSimulation;
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.SeedReport;
 import dev.coracle.testkit.Violation;
 import dev.coracle.testkit.internal.base.FaultAndOperationFilter;
 import dev.coracle.testkit.internal.base.LogOutputSuppressor;
-import dev.coracle.testkit.internal.operations.AdminOperationType;
-import dev.coracle.testkit.internal.run.AdminOperationsSimulation;
 import dev.coracle.testkit.internal.run.SeededSimulationRun;
 import java.util.EnumSet;
 import java.util.HashSet;

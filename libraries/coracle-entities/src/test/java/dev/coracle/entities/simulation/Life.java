@@ -1,7 +1,7 @@
 package dev.coracle.entities.simulation;
 
 import dev.coracle.internal.world.World;
-import dev.coracle.testkit.internal.operations.GroupLifecycleChange;
+import dev.coracle.scenarios.operations.GroupLifecycleChange;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

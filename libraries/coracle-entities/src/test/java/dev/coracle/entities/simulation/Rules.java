@@ -6,7 +6,7 @@ import dev.coracle.entities.Refusal;
 import dev.coracle.entities.Task;
 import dev.coracle.entities.TestEntities;
 import dev.coracle.entities.internal.format.Letter;
-import dev.coracle.testkit.internal.operations.ApplicationRelease;
+import dev.coracle.scenarios.operations.ApplicationRelease;
 import java.time.Instant;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;

@@ -1,6 +1,6 @@
 package dev.coracle.sim.mutants;
 
-import dev.coracle.contracts.mutants.MutatingClassLoader;
+import dev.coracle.testsupport.mutants.MutatingClassLoader;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

@@ -3,7 +3,7 @@ package dev.coracle.sim.mutants;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.coracle.contracts.mutants.Mutant;
+import dev.coracle.testsupport.mutants.Mutant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;

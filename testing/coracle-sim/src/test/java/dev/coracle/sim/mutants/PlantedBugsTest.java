@@ -2,8 +2,8 @@ package dev.coracle.sim.mutants;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.contracts.mutants.Mutant;
-import dev.coracle.contracts.mutants.MutantDetectionHints;
+import dev.coracle.testsupport.mutants.Mutant;
+import dev.coracle.testsupport.mutants.MutantDetectionHints;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.EnumMap;

@@ -1,8 +1,8 @@
-package dev.coracle.testkit.internal.bank;
+package dev.coracle.scenarios.bank;
 
 import dev.coracle.internal.world.World;
-import dev.coracle.testkit.internal.operations.BackupAttempt;
-import dev.coracle.testkit.internal.operations.GroupLifecycleChange;
+import dev.coracle.scenarios.operations.BackupAttempt;
+import dev.coracle.scenarios.operations.GroupLifecycleChange;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,4 +1,4 @@
-package dev.coracle.testkit.internal.bank;
+package dev.coracle.scenarios.bank;
 
 import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
@@ -6,8 +6,8 @@ import dev.coracle.effects.Effects;
 import dev.coracle.effects.Recipient;
 import dev.coracle.effects.Returned;
 import dev.coracle.effects.Topic;
+import dev.coracle.scenarios.operations.ApplicationRelease;
 import dev.coracle.testkit.internal.base.SimulatedBugException;
-import dev.coracle.testkit.internal.operations.ApplicationRelease;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

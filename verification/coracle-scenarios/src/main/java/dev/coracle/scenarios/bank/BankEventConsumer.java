@@ -1,9 +1,9 @@
-package dev.coracle.testkit.internal.bank;
+package dev.coracle.scenarios.bank;
 
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.Event;
 import dev.coracle.effects.LastEvent;
-import dev.coracle.testkit.internal.operations.GroupLifecycleChange;
+import dev.coracle.scenarios.operations.GroupLifecycleChange;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

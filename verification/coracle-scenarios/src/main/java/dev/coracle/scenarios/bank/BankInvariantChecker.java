@@ -1,4 +1,4 @@
-package dev.coracle.testkit.internal.bank;
+package dev.coracle.scenarios.bank;
 
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.EffectsStatus;
@@ -7,9 +7,9 @@ import dev.coracle.effects.Gap;
 import dev.coracle.effects.LastEvent;
 import dev.coracle.effects.PendingTimer;
 import dev.coracle.internal.world.World;
-import dev.coracle.testkit.internal.operations.AdminOperationListener;
-import dev.coracle.testkit.internal.operations.BackupAttempt;
-import dev.coracle.testkit.internal.operations.GroupLifecycleChange;
+import dev.coracle.scenarios.operations.AdminOperationListener;
+import dev.coracle.scenarios.operations.BackupAttempt;
+import dev.coracle.scenarios.operations.GroupLifecycleChange;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

@@ -1,4 +1,4 @@
-package dev.coracle.testkit.internal.bank;
+package dev.coracle.scenarios.bank;
 
 /** A command or query for the state machine of a simulated bank account. */
 public sealed interface Command {

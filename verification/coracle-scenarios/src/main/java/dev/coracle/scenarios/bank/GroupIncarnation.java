@@ -1,7 +1,7 @@
-package dev.coracle.testkit.internal.bank;
+package dev.coracle.scenarios.bank;
 
 import dev.coracle.effects.LastEvent;
-import dev.coracle.testkit.internal.operations.GroupLifecycleChange;
+import dev.coracle.scenarios.operations.GroupLifecycleChange;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

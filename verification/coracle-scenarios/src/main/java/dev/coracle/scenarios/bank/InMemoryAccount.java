@@ -1,4 +1,4 @@
-package dev.coracle.testkit.internal.bank;
+package dev.coracle.scenarios.bank;
 
 import java.io.IOException;
 import java.io.InputStream;

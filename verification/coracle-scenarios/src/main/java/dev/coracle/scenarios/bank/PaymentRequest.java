@@ -1,4 +1,4 @@
-package dev.coracle.testkit.internal.bank;
+package dev.coracle.scenarios.bank;
 
 /**
  * A payment that a customer requests.

@@ -1,4 +1,4 @@
-package dev.coracle.testkit.internal.bank;
+package dev.coracle.scenarios.bank;
 
 import dev.coracle.GroupType;
 import dev.coracle.HostClient;
@@ -8,10 +8,10 @@ import dev.coracle.effects.Event;
 import dev.coracle.effects.Once;
 import dev.coracle.effects.Publisher;
 import dev.coracle.internal.world.World;
-import dev.coracle.testkit.internal.operations.AdminOperationListener;
-import dev.coracle.testkit.internal.operations.ApplicationRelease;
-import dev.coracle.testkit.internal.operations.ApplicationUnderTest;
-import dev.coracle.testkit.internal.operations.TestClusterMachines;
+import dev.coracle.scenarios.operations.AdminOperationListener;
+import dev.coracle.scenarios.operations.ApplicationRelease;
+import dev.coracle.scenarios.operations.ApplicationUnderTest;
+import dev.coracle.scenarios.operations.TestClusterMachines;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package dev.coracle.testkit.internal.effects;
+package dev.coracle.scenarios.effects;
 
 import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;

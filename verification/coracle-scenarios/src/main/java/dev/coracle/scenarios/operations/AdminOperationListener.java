@@ -1,4 +1,4 @@
-package dev.coracle.testkit.internal.operations;
+package dev.coracle.scenarios.operations;
 
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.EffectsStatus;

@@ -1,4 +1,4 @@
-package dev.coracle.testkit.internal.operations;
+package dev.coracle.scenarios.operations;
 
 /** An operator action that creates, deletes or replaces the group with a given name. */
 public sealed interface GroupLifecycleChange {

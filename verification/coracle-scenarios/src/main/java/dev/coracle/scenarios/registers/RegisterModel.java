@@ -1,4 +1,4 @@
-package dev.coracle.testkit.internal.application;
+package dev.coracle.scenarios.registers;
 
 import dev.coracle.testkit.history.Model;
 import java.util.List;

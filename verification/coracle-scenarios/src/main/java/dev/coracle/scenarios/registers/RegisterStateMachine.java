@@ -1,4 +1,4 @@
-package dev.coracle.testkit.internal.application;
+package dev.coracle.scenarios.registers;
 
 import dev.coracle.StateMachine;
 import java.io.IOException;

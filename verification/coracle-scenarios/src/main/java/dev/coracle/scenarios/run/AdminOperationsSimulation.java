@@ -1,14 +1,16 @@
-package dev.coracle.testkit.internal.run;
+package dev.coracle.scenarios.run;
 
+import dev.coracle.scenarios.operations.AdminOperationType;
+import dev.coracle.scenarios.operations.AdminScenarioRunner;
+import dev.coracle.scenarios.operations.ApplicationUnderTest;
+import dev.coracle.scenarios.operations.TestClusterMachines;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.SeedReport;
 import dev.coracle.testkit.Violation;
 import dev.coracle.testkit.internal.base.FaultAndOperationFilter;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
-import dev.coracle.testkit.internal.operations.AdminOperationType;
-import dev.coracle.testkit.internal.operations.AdminScenarioRunner;
-import dev.coracle.testkit.internal.operations.ApplicationUnderTest;
-import dev.coracle.testkit.internal.operations.TestClusterMachines;
+import dev.coracle.testkit.internal.run.CommonSimulationSteps;
+import dev.coracle.testkit.internal.run.SeededSimulationRun;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.util.ArrayList;
 import java.util.BitSet;

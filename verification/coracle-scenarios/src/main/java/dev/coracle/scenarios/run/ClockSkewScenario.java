@@ -1,11 +1,12 @@
-package dev.coracle.testkit.internal.run;
+package dev.coracle.scenarios.run;
 
 import dev.coracle.Member;
+import dev.coracle.scenarios.effects.EffectCommand;
+import dev.coracle.scenarios.effects.SimulatedEventConsumer;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.cluster.RaftGroupTracker;
-import dev.coracle.testkit.internal.effects.EffectCommand;
-import dev.coracle.testkit.internal.effects.SimulatedEventConsumer;
+import dev.coracle.testkit.internal.run.CommonSimulationSteps;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,4 +1,4 @@
-package dev.coracle.testkit.internal.run;
+package dev.coracle.scenarios.run;
 
 import dev.coracle.CommandRefusedException;
 import dev.coracle.Proposer;
@@ -7,11 +7,11 @@ import dev.coracle.SessionId;
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.EffectsControl;
 import dev.coracle.effects.Once;
+import dev.coracle.scenarios.effects.EffectCommand;
+import dev.coracle.scenarios.effects.EffectCountingStateMachine;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.check.CallDeadlineChecker;
-import dev.coracle.testkit.internal.effects.EffectCommand;
-import dev.coracle.testkit.internal.effects.EffectCountingStateMachine;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,6 @@
-package dev.coracle.testkit.internal.run;
+package dev.coracle.scenarios.run;
 
+import dev.coracle.scenarios.run.StoreTestClientManager.User;
 import dev.coracle.store.Hold;
 import dev.coracle.store.StoreLimits;
 import dev.coracle.testkit.Fault;
@@ -7,7 +8,6 @@ import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.cluster.SimulatedOperator;
 import dev.coracle.testkit.internal.cluster.StoreCluster;
-import dev.coracle.testkit.internal.run.StoreTestClientManager.User;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,10 +1,8 @@
-package dev.coracle.testkit.internal.nemesis;
+package dev.coracle.scenarios.run;
 
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.cluster.SingleGroupCluster;
-import dev.coracle.testkit.internal.cluster.StoreProcess;
-import dev.coracle.testkit.internal.cluster.StoreProcessRegistry;
 import dev.coracle.testkit.internal.world.SimulatedMachine;
 import dev.coracle.testkit.internal.world.SimulatedNetwork;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;

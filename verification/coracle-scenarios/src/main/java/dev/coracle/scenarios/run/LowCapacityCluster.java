@@ -1,4 +1,4 @@
-package dev.coracle.testkit.internal.run;
+package dev.coracle.scenarios.run;
 
 import dev.coracle.Codec;
 import dev.coracle.GroupType;
@@ -12,6 +12,8 @@ import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.cluster.HostedGroupTracker;
 import dev.coracle.testkit.internal.cluster.MultiGroupCluster;
 import dev.coracle.testkit.internal.cluster.RemoteClient;
+import dev.coracle.testkit.internal.run.CommonSimulationSteps;
+import dev.coracle.testkit.internal.run.RequestSenderFactory;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
 import java.util.HashMap;

@@ -1,10 +1,12 @@
-package dev.coracle.testkit.internal.run;
+package dev.coracle.scenarios.run;
 
 import dev.coracle.Member;
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.SeedReport;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
+import dev.coracle.testkit.internal.run.CommonSimulationSteps;
+import dev.coracle.testkit.internal.run.SeededSimulationRun;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
 import java.util.ArrayList;

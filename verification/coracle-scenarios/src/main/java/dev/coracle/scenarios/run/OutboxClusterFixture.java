@@ -1,13 +1,13 @@
-package dev.coracle.testkit.internal.run;
+package dev.coracle.scenarios.run;
 
 import dev.coracle.RaftClient;
 import dev.coracle.effects.EffectsControl;
+import dev.coracle.scenarios.effects.EffectCommand;
+import dev.coracle.scenarios.effects.EffectCountingStateMachine;
+import dev.coracle.scenarios.effects.SimulatedEventConsumer;
 import dev.coracle.testkit.internal.cluster.RaftGroupTracker;
 import dev.coracle.testkit.internal.cluster.SimulatedDeployment;
 import dev.coracle.testkit.internal.cluster.SimulatedOperator;
-import dev.coracle.testkit.internal.effects.EffectCommand;
-import dev.coracle.testkit.internal.effects.EffectCountingStateMachine;
-import dev.coracle.testkit.internal.effects.SimulatedEventConsumer;
 import dev.coracle.testkit.internal.world.SimProcess;
 import java.time.Duration;
 import java.util.List;

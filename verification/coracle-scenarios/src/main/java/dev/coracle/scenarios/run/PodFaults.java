@@ -1,9 +1,8 @@
-package dev.coracle.testkit.internal.nemesis;
+package dev.coracle.scenarios.run;
 
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.internal.base.FaultAndOperationFilter;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
-import dev.coracle.testkit.internal.cluster.SimulatedStatefulSet;
 import dev.coracle.testkit.internal.fault.DiskFaults;
 import dev.coracle.testkit.internal.fault.FaultScheduler;
 import dev.coracle.testkit.internal.fault.NetworkFaults;

@@ -1,4 +1,4 @@
-package dev.coracle.testkit.internal.run;
+package dev.coracle.scenarios.run;
 
 import dev.coracle.RaftHost;
 import dev.coracle.StartException;
@@ -6,6 +6,7 @@ import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.StorageException;
+import dev.coracle.scenarios.operations.TestClusterMachines;
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.internal.base.FaultAndOperationFilter;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
@@ -14,7 +15,7 @@ import dev.coracle.testkit.internal.fault.DiskFaults;
 import dev.coracle.testkit.internal.fault.FaultScheduler;
 import dev.coracle.testkit.internal.fault.NetworkFaults;
 import dev.coracle.testkit.internal.fault.ProcessFaults;
-import dev.coracle.testkit.internal.operations.TestClusterMachines;
+import dev.coracle.testkit.internal.run.SeededSimulationRun;
 import dev.coracle.testkit.internal.world.ReplicaStartListener;
 import dev.coracle.testkit.internal.world.SimProcess;
 import dev.coracle.testkit.internal.world.SimulatedMachine;

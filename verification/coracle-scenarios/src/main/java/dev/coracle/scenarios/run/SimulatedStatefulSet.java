@@ -1,4 +1,4 @@
-package dev.coracle.testkit.internal.cluster;
+package dev.coracle.scenarios.run;
 
 import dev.coracle.Member;
 import dev.coracle.Raft;
@@ -6,6 +6,7 @@ import dev.coracle.node.RaftNode;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
+import dev.coracle.testkit.internal.cluster.SingleGroupCluster;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

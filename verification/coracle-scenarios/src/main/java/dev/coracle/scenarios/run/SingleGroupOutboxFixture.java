@@ -1,4 +1,4 @@
-package dev.coracle.testkit.internal.run;
+package dev.coracle.scenarios.run;
 
 import dev.coracle.ClusterClient;
 import dev.coracle.Codec;
@@ -8,13 +8,14 @@ import dev.coracle.RaftClient;
 import dev.coracle.StateMachine;
 import dev.coracle.StoreRevisions;
 import dev.coracle.effects.EffectsControl;
+import dev.coracle.scenarios.effects.EffectCommand;
+import dev.coracle.scenarios.effects.EffectCountingStateMachine;
 import dev.coracle.testkit.internal.application.DiskStateMachineFactory;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.cluster.SimulatedDeployment;
 import dev.coracle.testkit.internal.cluster.SimulatedOperator;
 import dev.coracle.testkit.internal.cluster.SingleGroupCluster;
-import dev.coracle.testkit.internal.effects.EffectCommand;
-import dev.coracle.testkit.internal.effects.EffectCountingStateMachine;
+import dev.coracle.testkit.internal.run.MemberDisasterScenarios;
 import dev.coracle.testkit.internal.world.SimProcess;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.util.List;

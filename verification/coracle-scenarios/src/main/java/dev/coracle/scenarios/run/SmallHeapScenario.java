@@ -1,8 +1,9 @@
-package dev.coracle.testkit.internal.run;
+package dev.coracle.scenarios.run;
 
 import dev.coracle.Heap;
 import dev.coracle.Member;
 import dev.coracle.Raft;
+import dev.coracle.scenarios.store.MemoryPressureOperations;
 import dev.coracle.store.Op;
 import dev.coracle.store.Store;
 import dev.coracle.store.StoreException;
@@ -15,7 +16,7 @@ import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.cluster.SimulatedOperator;
 import dev.coracle.testkit.internal.cluster.SingleGroupCluster;
 import dev.coracle.testkit.internal.cluster.StoreCluster;
-import dev.coracle.testkit.internal.store.MemoryPressureOperations;
+import dev.coracle.testkit.internal.run.CommonSimulationSteps;
 import dev.coracle.testkit.internal.world.SimProcess;
 import dev.coracle.testkit.internal.world.SimulatedMachine;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;

@@ -1,6 +1,7 @@
-package dev.coracle.testkit.internal.run;
+package dev.coracle.scenarios.run;
 
 import dev.coracle.internal.world.World;
+import dev.coracle.scenarios.run.StoreTestClientManager.User;
 import dev.coracle.store.Hold;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
@@ -14,7 +15,6 @@ import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.cluster.SimulatedOperator;
 import dev.coracle.testkit.internal.cluster.StoreCluster;
 import dev.coracle.testkit.internal.fault.FaultScheduler;
-import dev.coracle.testkit.internal.run.StoreTestClientManager.User;
 import dev.coracle.testkit.internal.world.SimulatedMachine;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;

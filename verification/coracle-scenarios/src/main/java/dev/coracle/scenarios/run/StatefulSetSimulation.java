@@ -1,4 +1,4 @@
-package dev.coracle.testkit.internal.run;
+package dev.coracle.scenarios.run;
 
 import dev.coracle.Codec;
 import dev.coracle.Raft;
@@ -9,9 +9,9 @@ import dev.coracle.testkit.SeedReport;
 import dev.coracle.testkit.internal.base.FaultAndOperationFilter;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
-import dev.coracle.testkit.internal.cluster.SimulatedStatefulSet;
 import dev.coracle.testkit.internal.cluster.SingleGroupCluster;
-import dev.coracle.testkit.internal.nemesis.PodFaults;
+import dev.coracle.testkit.internal.run.CommonSimulationSteps;
+import dev.coracle.testkit.internal.run.SeededSimulationRun;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,8 +1,8 @@
-package dev.coracle.testkit.internal.cluster;
+package dev.coracle.scenarios.run;
 
+import dev.coracle.scenarios.store.SimulatedClientProcess;
 import dev.coracle.store.Store;
 import dev.coracle.testkit.internal.check.CallDeadlineChecker;
-import dev.coracle.testkit.internal.store.SimulatedClientProcess;
 import dev.coracle.testkit.internal.world.SimProcess;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

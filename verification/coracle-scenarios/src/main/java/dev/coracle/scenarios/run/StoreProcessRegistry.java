@@ -1,9 +1,11 @@
-package dev.coracle.testkit.internal.cluster;
+package dev.coracle.scenarios.run;
 
 import dev.coracle.Member;
+import dev.coracle.scenarios.store.SimulatedClientProcess;
 import dev.coracle.store.Store;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
-import dev.coracle.testkit.internal.store.SimulatedClientProcess;
+import dev.coracle.testkit.internal.cluster.SingleGroupCluster;
+import dev.coracle.testkit.internal.cluster.StoreCluster;
 import dev.coracle.testkit.internal.world.SimProcess;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;

@@ -1,4 +1,4 @@
-package dev.coracle.testkit.internal.run;
+package dev.coracle.scenarios.run;
 
 import dev.coracle.Member;
 import dev.coracle.node.NodeView;
@@ -6,6 +6,7 @@ import dev.coracle.store.Store;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.cluster.SimulatedOperator;
 import dev.coracle.testkit.internal.cluster.StoreCluster;
+import dev.coracle.testkit.internal.run.CommonSimulationSteps;
 import dev.coracle.testkit.internal.world.SimProcess;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;

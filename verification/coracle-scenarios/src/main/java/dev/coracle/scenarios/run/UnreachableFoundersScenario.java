@@ -1,4 +1,4 @@
-package dev.coracle.testkit.internal.run;
+package dev.coracle.scenarios.run;
 
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;

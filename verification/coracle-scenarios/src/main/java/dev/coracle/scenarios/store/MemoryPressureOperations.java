@@ -1,4 +1,4 @@
-package dev.coracle.testkit.internal.store;
+package dev.coracle.scenarios.store;
 
 import com.google.protobuf.ByteString;
 import dev.coracle.RaftException;

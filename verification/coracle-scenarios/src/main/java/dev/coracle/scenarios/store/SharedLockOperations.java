@@ -1,4 +1,4 @@
-package dev.coracle.testkit.internal.store;
+package dev.coracle.scenarios.store;
 
 import dev.coracle.store.Election;
 import dev.coracle.store.FencedLock;

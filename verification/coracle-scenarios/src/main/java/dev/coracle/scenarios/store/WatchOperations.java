@@ -1,4 +1,4 @@
-package dev.coracle.testkit.internal.store;
+package dev.coracle.scenarios.store;
 
 import dev.coracle.RaftException;
 import dev.coracle.store.Event;

@@ -1,4 +1,4 @@
-package dev.coracle.testkit.mutants;
+package dev.coracle.scenarios.mutants;
 
 import dev.coracle.BackupSummary;
 import dev.coracle.Codec;

@@ -1,9 +1,9 @@
-package dev.coracle.testkit.mutants;
+package dev.coracle.scenarios.mutants;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.contracts.mutants.MutatingClassLoader;
 import dev.coracle.testsupport.Ports;
+import dev.coracle.testsupport.mutants.MutatingClassLoader;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -23,7 +23,7 @@ class BankBugsTest {
                 .containsExactlyInAnyOrder("bank", "new");
         try (MutatingClassLoader copy = HarnessHunt.plant(BankBugs.MISSED_GROUP)) {
             assertThat(copy.call(
-                            "testkit.mutants.BackupDuringCreationScenario",
+                            "scenarios.mutants.BackupDuringCreationScenario",
                             "run",
                             mutated,
                             "127.0.0.1:" + Ports.free()))

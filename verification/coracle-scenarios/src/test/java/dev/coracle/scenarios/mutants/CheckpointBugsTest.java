@@ -1,4 +1,4 @@
-package dev.coracle.testkit.mutants;
+package dev.coracle.scenarios.mutants;
 
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;

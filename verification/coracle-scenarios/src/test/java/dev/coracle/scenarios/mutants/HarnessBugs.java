@@ -1,6 +1,6 @@
-package dev.coracle.testkit.mutants;
+package dev.coracle.scenarios.mutants;
 
-import dev.coracle.contracts.mutants.Mutant;
+import dev.coracle.testsupport.mutants.Mutant;
 import java.util.List;
 
 /** The bugs that are planted below the simulated clusters, from the vote to the last rename of a snapshot. */

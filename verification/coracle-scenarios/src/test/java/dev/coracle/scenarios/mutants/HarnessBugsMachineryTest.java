@@ -1,11 +1,11 @@
-package dev.coracle.testkit.mutants;
+package dev.coracle.scenarios.mutants;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
-import dev.coracle.contracts.mutants.Mutant;
-import dev.coracle.contracts.mutants.MutatingClassLoader;
+import dev.coracle.testsupport.mutants.Mutant;
+import dev.coracle.testsupport.mutants.MutatingClassLoader;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

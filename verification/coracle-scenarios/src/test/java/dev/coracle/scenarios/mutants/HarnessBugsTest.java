@@ -1,10 +1,10 @@
-package dev.coracle.testkit.mutants;
+package dev.coracle.scenarios.mutants;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
-import dev.coracle.contracts.mutants.Mutant;
+import dev.coracle.testsupport.mutants.Mutant;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.HashMap;

@@ -1,14 +1,15 @@
-package dev.coracle.testkit.mutants;
+package dev.coracle.scenarios.mutants;
 
-import dev.coracle.contracts.mutants.Mutant;
-import dev.coracle.contracts.mutants.MutatingClassLoader;
+import dev.coracle.testsupport.mutants.Mutant;
+import dev.coracle.testsupport.mutants.MutatingClassLoader;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The report of {@link HarnessBugsTest}, in {@code testing/coracle-testkit/target/harness-bugs.md}. */
+/** The report of {@link HarnessBugsTest}, in {@code verification/coracle-scenarios/target/harness-bugs.md}. */
 final class HarnessDocument {
-    static final Path FILE = MutatingClassLoader.root().resolve("testing/coracle-testkit/target/harness-bugs.md");
+    static final Path FILE =
+            MutatingClassLoader.root().resolve("verification/coracle-scenarios/target/harness-bugs.md");
 
     private static final String HEAD = """
             # Bugs that the simulation finds

@@ -1,8 +1,8 @@
-package dev.coracle.testkit.mutants;
+package dev.coracle.scenarios.mutants;
 
-import dev.coracle.contracts.mutants.Mutant;
-import dev.coracle.contracts.mutants.MutantDetectionHints;
-import dev.coracle.contracts.mutants.MutatingClassLoader;
+import dev.coracle.testsupport.mutants.Mutant;
+import dev.coracle.testsupport.mutants.MutantDetectionHints;
+import dev.coracle.testsupport.mutants.MutatingClassLoader;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -20,12 +20,21 @@ import java.util.stream.Stream;
 final class HarnessHunt {
     private static final List<Path> FOLDERS = Stream.concat(
                     MutatingClassLoader.mainClasses(
-                            "core", "codec", "node", "wal", "transport-grpc", "framework", "sim", "store", "testkit")
+                            "core",
+                            "codec",
+                            "node",
+                            "wal",
+                            "transport-grpc",
+                            "framework",
+                            "sim",
+                            "store",
+                            "testkit",
+                            "scenarios")
                             .stream(),
-                    Stream.of(MutatingClassLoader.testClasses("testkit")))
+                    Stream.of(MutatingClassLoader.testClasses("scenarios")))
             .toList();
 
-    private static final MutantDetectionHints KNOWN = new MutantDetectionHints("testkit");
+    private static final MutantDetectionHints KNOWN = new MutantDetectionHints("scenarios");
 
     private HarnessHunt() {}
 
@@ -90,7 +99,7 @@ final class HarnessHunt {
         try (MutatingClassLoader copy = new MutatingClassLoader(FOLDERS, changed)) {
             for (var each = seeds.iterator(); each.hasNext(); ) {
                 long seed = each.nextLong();
-                String invariant = String.valueOf(copy.call("testkit.mutants.SeedWorld", "run", seed, kind));
+                String invariant = String.valueOf(copy.call("scenarios.mutants.SeedWorld", "run", seed, kind));
                 if (!invariant.isEmpty() && counts.test(invariant)) {
                     requireLoaded(copy, sources.keySet());
                     return Optional.of(new Found(invariant, seed));

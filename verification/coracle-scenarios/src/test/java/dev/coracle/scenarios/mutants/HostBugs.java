@@ -1,6 +1,6 @@
-package dev.coracle.testkit.mutants;
+package dev.coracle.scenarios.mutants;
 
-import dev.coracle.contracts.mutants.Mutant;
+import dev.coracle.testsupport.mutants.Mutant;
 import java.util.List;
 
 /** The bugs that are planted in the shared log and in the routing of hosts. The rule of each is the invariant that must find it. */

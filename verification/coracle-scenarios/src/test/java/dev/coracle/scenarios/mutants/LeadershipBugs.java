@@ -1,6 +1,6 @@
-package dev.coracle.testkit.mutants;
+package dev.coracle.scenarios.mutants;
 
-import dev.coracle.contracts.mutants.Mutant;
+import dev.coracle.testsupport.mutants.Mutant;
 import java.util.List;
 
 /** Planted bugs in the choice of a leader. Each names the promise that must detect it. */

@@ -1,9 +1,10 @@
-package dev.coracle.testkit.mutants;
+package dev.coracle.scenarios.mutants;
 
-import dev.coracle.testkit.FirstStartScenario;
+import dev.coracle.scenarios.FirstStartScenario;
+import dev.coracle.scenarios.LeadershipSimulation;
+import dev.coracle.scenarios.LostMemberSimulation;
+import dev.coracle.scenarios.Scenarios;
 import dev.coracle.testkit.Invariant;
-import dev.coracle.testkit.LeadershipSimulation;
-import dev.coracle.testkit.LostMemberSimulation;
 import dev.coracle.testkit.Simulation;
 import dev.coracle.testkit.Violation;
 
@@ -29,14 +30,14 @@ public final class SeedWorld {
                 return "";
             }
             Simulation<?, ?, ?> simulation = switch (kind) {
-                case "store" -> Simulation.ofSharedStructures();
-                case "disk" -> Simulation.ofRegistersOnDisk();
-                case "pods" -> Simulation.ofPods();
-                case "hosts" -> Simulation.ofHosts();
-                case "placement" -> Simulation.ofPlacement();
-                case "bank" -> Simulation.ofBank();
-                case "effects" -> Simulation.ofEffects();
-                default -> Simulation.ofRegisters();
+                case "store" -> Scenarios.ofSharedStructures();
+                case "disk" -> Scenarios.ofRegistersOnDisk();
+                case "pods" -> Scenarios.ofPods();
+                case "hosts" -> Scenarios.ofHosts();
+                case "placement" -> Scenarios.ofPlacement();
+                case "bank" -> Scenarios.ofBank();
+                case "effects" -> Scenarios.ofEffects();
+                default -> Scenarios.ofRegisters();
             };
             simulation.run(seed);
             return "";

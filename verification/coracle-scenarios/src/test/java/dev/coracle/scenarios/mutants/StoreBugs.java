@@ -1,7 +1,7 @@
-package dev.coracle.testkit.mutants;
+package dev.coracle.scenarios.mutants;
 
-import dev.coracle.contracts.mutants.Mutant;
 import dev.coracle.testkit.Invariant;
+import dev.coracle.testsupport.mutants.Mutant;
 import java.util.List;
 
 /** The bugs that are planted in the store. The rule of each is the invariant that must find it. */

@@ -1,8 +1,8 @@
-package dev.coracle.testkit.mutants;
+package dev.coracle.scenarios.mutants;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.contracts.mutants.Mutant;
+import dev.coracle.testsupport.mutants.Mutant;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;

@@ -1,15 +1,15 @@
-package dev.coracle.testkit.internal.run;
+package dev.coracle.scenarios.run;
 
-import static dev.coracle.testkit.internal.run.LowCapacityCluster.AMPLE;
+import static dev.coracle.scenarios.run.LowCapacityCluster.AMPLE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.HostClient;
 import dev.coracle.PlacementDetails;
 import dev.coracle.PlacementStatus;
+import dev.coracle.scenarios.run.LowCapacityCluster.Load;
+import dev.coracle.scenarios.run.LowCapacityCluster.Room;
 import dev.coracle.testkit.internal.cluster.HostedGroupTracker;
-import dev.coracle.testkit.internal.run.LowCapacityCluster.Load;
-import dev.coracle.testkit.internal.run.LowCapacityCluster.Room;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
 import java.util.List;

@@ -1,4 +1,4 @@
-package dev.coracle.contracts.mutants;
+package dev.coracle.testsupport.mutants;
 
 /**
  * A deliberate bug for mutation testing, defined as one text replacement in one source file.

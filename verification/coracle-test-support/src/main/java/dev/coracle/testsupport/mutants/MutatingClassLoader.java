@@ -1,4 +1,4 @@
-package dev.coracle.contracts.mutants;
+package dev.coracle.testsupport.mutants;
 
 import java.io.ByteArrayOutputStream;
 import java.io.File;

@@ -299,7 +299,7 @@ public abstract class RaftGroupTracker<C, R extends @Nullable Object> {
      * Discards everything that the Raft invariant checker has recorded about member IDs and logs. Called after all
      * disks were lost, so that a new cluster can replace this one without causing violations.
      */
-    void forgetMembers() {
+    public void forgetMembers() {
         raftChecker = new RaftSafetyChecker(violations);
     }
 

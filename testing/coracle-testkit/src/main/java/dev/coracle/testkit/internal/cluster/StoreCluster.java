@@ -71,7 +71,7 @@ public final class StoreCluster {
      * Sets a callback that runs each time a member has started. The callback receives that member's process and
      * {@code Store}.
      */
-    void setAfterStart(BiConsumer<SimProcess, Store> listener) {
+    public void setAfterStart(BiConsumer<SimProcess, Store> listener) {
         afterStart = listener;
     }
 

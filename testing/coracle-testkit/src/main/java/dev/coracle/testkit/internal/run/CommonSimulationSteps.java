@@ -31,18 +31,18 @@ import org.jspecify.annotations.Nullable;
  * The steps that every kind of {@link SeededSimulationRun} needs: starting the cluster, waiting for the cluster to recover after
  * the faults, and making the checks at the end of the run.
  */
-final class CommonSimulationSteps {
+public final class CommonSimulationSteps {
     /**
      * How much simulated time passes between two polls while a run waits for something, such as the cluster's recovery.
      */
-    static final Duration STEP = Duration.ofMillis(200);
+    public static final Duration STEP = Duration.ofMillis(200);
 
     private final SimulatedDeployment<?, ?> cluster;
     private final SimulationEnvironment processes;
     private final SimulatedOperator operator;
 
     /** Adds {@code count} hosts, and starts a member on each. */
-    CommonSimulationSteps(SimulatedDeployment<?, ?> cluster, int count, SplittableRandom random) {
+    public CommonSimulationSteps(SimulatedDeployment<?, ?> cluster, int count, SplittableRandom random) {
         this.cluster = cluster;
         this.processes = cluster.processes();
         for (int i = 0; i < count; i++) {
@@ -60,7 +60,7 @@ final class CommonSimulationSteps {
         }
     }
 
-    SimulatedOperator operator() {
+    public SimulatedOperator operator() {
         return operator;
     }
 
@@ -68,7 +68,7 @@ final class CommonSimulationSteps {
      * Starts a new process with a {@link ClusterClient}, the client that Coracle's command-line tool uses to administer
      * a cluster.
      */
-    RemoteClient<ClusterClient> openConsole() {
+    public RemoteClient<ClusterClient> openConsole() {
         return new RemoteClient<>(
                 processes.bootClient(),
                 world -> ClusterClient.builder()
@@ -82,7 +82,7 @@ final class CommonSimulationSteps {
      * Lets the simulated operator repair the cluster until the cluster is healthy. Fails the run if the cluster is
      * still unhealthy at the simulated time {@code untilNanos}.
      */
-    void recover(long untilNanos) {
+    public void recover(long untilNanos) {
         do {
             if (processes.time().toNanos() >= untilNanos) {
                 throw new Violation(
@@ -98,7 +98,7 @@ final class CommonSimulationSteps {
      * Lets simulated time pass until every API call that the run has made has ended. Fails the run if a call is still
      * pending at the simulated time {@code untilNanos}.
      */
-    void awaitCalls(long untilNanos) {
+    public void awaitCalls(long untilNanos) {
         while (!cluster.calls().pending().isEmpty()) {
             require(
                     Invariant.EVERY_REQUEST_ENDS,
@@ -108,7 +108,7 @@ final class CommonSimulationSteps {
         }
     }
 
-    void compareStates() {
+    public void compareStates() {
         groups().forEach(this::compareStates);
     }
 
@@ -130,7 +130,7 @@ final class CommonSimulationSteps {
         }
     }
 
-    SeedReport report(long seed, Map<Fault, Integer> faults, List<History<?, ?>> histories) {
+    public SeedReport report(long seed, Map<Fault, Integer> faults, List<History<?, ?>> histories) {
         int operations = 0;
         int done = 0;
         for (History<?, ?> history : histories) {
@@ -143,7 +143,7 @@ final class CommonSimulationSteps {
     }
 
     /** Builds the report for a run whose clients record no history of operations. */
-    SeedReport report(long seed, Map<Fault, Integer> faults, int operations, int done) {
+    public SeedReport report(long seed, Map<Fault, Integer> faults, int operations, int done) {
         return new SeedReport(
                 seed,
                 processes.network().trace(),
@@ -166,7 +166,8 @@ final class CommonSimulationSteps {
                         .reduce(SeedReport.Checkpoints.NONE, SeedReport.Checkpoints::plus));
     }
 
-    static <I, O extends @Nullable Object> void requireLinearizable(Model<?, I, O> model, History<I, O> history) {
+    public static <I, O extends @Nullable Object> void requireLinearizable(
+            Model<?, I, O> model, History<I, O> history) {
         CheckResult<I, O> result = LinearizabilityChecker.check(model, history);
         if (result.verdict() != Verdict.LINEARIZABLE) {
             throw new Violation(
@@ -177,7 +178,7 @@ final class CommonSimulationSteps {
         }
     }
 
-    static void require(Invariant invariant, boolean holds, String otherwise) {
+    public static void require(Invariant invariant, boolean holds, String otherwise) {
         if (!holds) {
             throw new Violation(invariant, otherwise, null);
         }

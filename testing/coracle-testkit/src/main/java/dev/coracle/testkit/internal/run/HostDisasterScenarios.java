@@ -23,11 +23,11 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /** The disaster scenarios that end a run on a cluster of multi-group hosts. */
-final class HostDisasterScenarios extends DisasterScenarioRunner {
+public final class HostDisasterScenarios extends DisasterScenarioRunner {
     private final MultiGroupCluster cluster;
     private final Function<String, GroupType<?, ?, ?>> types;
 
-    HostDisasterScenarios(
+    public HostDisasterScenarios(
             MultiGroupCluster cluster,
             SimulatedOperator operator,
             Function<String, GroupType<?, ?, ?>> types,
@@ -158,7 +158,7 @@ final class HostDisasterScenarios extends DisasterScenarioRunner {
     }
 
     /** Crashes all hosts, and starts a new host from a backup that lacks their most recent commands. */
-    void replaceByOlderState(StoppedHost.Source backup) {
+    public void replaceByOlderState(StoppedHost.Source backup) {
         crashAll();
         int first = addHost();
         processes.note("host " + first + ": an older backup is restored");

@@ -21,10 +21,11 @@ import java.util.function.BooleanSupplier;
  * The disaster recovery scenarios for a cluster of standalone members, such as rebuilding the cluster from a backup or
  * from one surviving member. They are run at the end of a simulation.
  */
-final class MemberDisasterScenarios extends DisasterScenarioRunner {
+public final class MemberDisasterScenarios extends DisasterScenarioRunner {
     private final SingleGroupCluster<?, ?> cluster;
 
-    MemberDisasterScenarios(SingleGroupCluster<?, ?> cluster, SimulatedOperator operator, SplittableRandom random) {
+    public MemberDisasterScenarios(
+            SingleGroupCluster<?, ?> cluster, SimulatedOperator operator, SplittableRandom random) {
         super(cluster, operator, random);
         this.cluster = cluster;
     }
@@ -47,7 +48,7 @@ final class MemberDisasterScenarios extends DisasterScenarioRunner {
      *     the new cluster will lack
      * @return the host of the new cluster's only member; that member has not finished starting yet
      */
-    int replaceByOlderState(StoreRevisions revisions, Runnable meanwhile) {
+    public int replaceByOlderState(StoreRevisions revisions, Runnable meanwhile) {
         List<Integer> members = members();
         int first = withIntactDisk(members.get(random.nextInt(members.size())), members);
         try {

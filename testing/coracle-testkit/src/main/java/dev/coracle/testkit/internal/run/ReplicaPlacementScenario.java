@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * acts as an operator who moves replicas, pauses moves, drains hosts and changes a replication factor. Afterward it
  * checks the final placement. Most runs also have a {@link TenantLifecycleScenario}.
  */
-final class ReplicaPlacementScenario {
+public final class ReplicaPlacementScenario {
     private static final List<Integer> HOSTS = List.of(3, 4, 4, 4, 4, 4, 5, 5, 5, 6, 6, 9);
     private static final int USUAL_REPLICAS = 3;
     private static final Duration STILL_TIME = Duration.ofNanos(6 * SimulationTimeouts.ELECTION_NANOS);
@@ -91,7 +91,7 @@ final class ReplicaPlacementScenario {
     private boolean mayBePaused;
     private boolean over;
 
-    ReplicaPlacementScenario(SplittableRandom random) {
+    public ReplicaPlacementScenario(SplittableRandom random) {
         this(random, null);
     }
 
@@ -101,7 +101,7 @@ final class ReplicaPlacementScenario {
      * @param violations receives violations that concern groups created at run time; null if the run creates no such
      *     groups
      */
-    ReplicaPlacementScenario(SplittableRandom random, @Nullable ViolationSink violations) {
+    public ReplicaPlacementScenario(SplittableRandom random, @Nullable ViolationSink violations) {
         this.random = random;
         hosts = HOSTS.get(random.nextInt(HOSTS.size()));
         zones = List.of(0, 2, 3, 3).get(random.nextInt(4));
@@ -109,7 +109,7 @@ final class ReplicaPlacementScenario {
     }
 
     /** Returns the initial number of hosts for the run. */
-    int hosts() {
+    public int hosts() {
         return hosts;
     }
 
@@ -118,7 +118,7 @@ final class ReplicaPlacementScenario {
     }
 
     /** Configures a host for this scenario. Called each time the host starts. */
-    void configure(int host, RaftHostBuilder builder) {
+    public void configure(int host, RaftHostBuilder builder) {
         if (zones > 0) {
             builder.zone(zoneOf(host));
         }
@@ -134,7 +134,7 @@ final class ReplicaPlacementScenario {
      * Chooses the replication factor of a declared group or shard set. The first group that is not a shard is special:
      * in half of the runs, it starts with a replica on every host.
      */
-    void declare(String name, List<? extends HostedGroupTracker<?, ?>> groups) {
+    public void declare(String name, List<? extends HostedGroupTracker<?, ?>> groups) {
         boolean changes = changing.isEmpty() && groups.get(0).name().equals(name);
         changing = changes ? name : changing;
         int replicas = changes && random.nextBoolean() ? 0 : USUAL_REPLICAS;
@@ -142,13 +142,13 @@ final class ReplicaPlacementScenario {
         groups.forEach(group -> group.setReplicaCounts(Set.of(replicas)));
     }
 
-    <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupType<C, R, S> withReplicas(
+    public <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupType<C, R, S> withReplicas(
             GroupType<C, R, S> type) {
         int replicas = replicaCounts.getOrDefault(type.name(), 0);
         return replicas == 0 ? type : type.replicas(replicas);
     }
 
-    Run on(
+    public Run on(
             MultiGroupCluster cluster,
             SimulatedOperator operator,
             CommonSimulationSteps steps,
@@ -157,7 +157,7 @@ final class ReplicaPlacementScenario {
     }
 
     /** One execution of the replica placement scenario on a running cluster. */
-    final class Run {
+    public final class Run {
         private final MultiGroupCluster cluster;
         private final SimulationEnvironment processes;
         private final SimulatedOperator operator;
@@ -188,7 +188,7 @@ final class ReplicaPlacementScenario {
                             cluster, operator, new RequestSenderFactory(cluster).remote(), ledger, random.split());
         }
 
-        void begin() {
+        public void begin() {
             wasShort = operator.voters().size() < USUAL_REPLICAS;
             cluster.setAtLostVote(voters -> wasShort |= voters.size() < USUAL_REPLICAS);
             for (HostedGroupTracker<?, ?> group : cluster.hostedGroups()) {
@@ -349,7 +349,7 @@ final class ReplicaPlacementScenario {
          * Resumes replica moves, and completes the change of the replication factor. Called after the faults have
          * ended.
          */
-        void end() {
+        public void end() {
             over = true;
             Set<Integer> started = upgraded;
             if (started != null) {
@@ -377,7 +377,7 @@ final class ReplicaPlacementScenario {
         }
 
         /** Waits until the replicas are where they should be, and have stayed there for a while. */
-        void awaitRest() {
+        public void awaitRest() {
             cluster.group(changing).setReplicaCounts(Set.of(Objects.requireNonNull(replicaCounts.get(changing))));
             Duration end = processes.time().plus(SimulationTimeouts.RECOVERY_LIMIT);
             int looks = 0;

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * Creates request senders that reach a hosted group through a client rather than through one of its replicas. A shard
  * is addressed by one of its keys.
  */
-final class RequestSenderFactory {
+public final class RequestSenderFactory {
     /**
      * The number of shards and the group type with which clients address a group or shard set. {@code shards} is 0 for
      * a single group.
@@ -48,7 +48,7 @@ final class RequestSenderFactory {
 
     private @Nullable HostClient setsOf;
 
-    RequestSenderFactory(MultiGroupCluster cluster) {
+    public RequestSenderFactory(MultiGroupCluster cluster) {
         SimulationEnvironment processes = cluster.processes();
         this.cluster = cluster;
         this.remote = new RemoteClient<>(
@@ -132,7 +132,7 @@ final class RequestSenderFactory {
     }
 
     /** Returns the remote client, which runs in its own process. */
-    RemoteClient<HostClient> remote() {
+    public RemoteClient<HostClient> remote() {
         return remote;
     }
 

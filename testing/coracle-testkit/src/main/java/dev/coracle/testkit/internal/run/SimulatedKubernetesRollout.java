@@ -23,7 +23,7 @@ import java.util.concurrent.CompletableFuture;
  * Simulates a Kubernetes rollout that evicts pods or replaces their volumes. Each step starts as soon as all pods
  * report that they are ready. The rollout inspects the replicas directly only to verify that each step is safe.
  */
-final class SimulatedKubernetesRollout {
+public final class SimulatedKubernetesRollout {
 
     private static final Duration PROBE_INTERVAL = Duration.ofMillis(15);
     private static final int STEPS = 3;
@@ -40,7 +40,7 @@ final class SimulatedKubernetesRollout {
      */
     private final Map<RaftGroupTracker<?, ?>, Long> groups = new LinkedHashMap<>();
 
-    SimulatedKubernetesRollout(
+    public SimulatedKubernetesRollout(
             SimulatedDeployment<?, ?> cluster, CommonSimulationSteps steps, SplittableRandom random) {
         this.cluster = cluster;
         this.processes = cluster.processes();
@@ -50,12 +50,12 @@ final class SimulatedKubernetesRollout {
     }
 
     /** Checks whether the run with this seed should end with a rollout. */
-    static boolean isPartOf(long seed, Set<Fault> allowed) {
+    public static boolean isPartOf(long seed, Set<Fault> allowed) {
         return seed % 7 == 6 && allowed.contains(Fault.EMPTY_DISK);
     }
 
     /** Runs the rollout. Waits for the cluster to become healthy before and afterward. */
-    void run() {
+    public void run() {
         steps.recover(processes.time().plus(SimulationTimeouts.RECOVERY_LIMIT).toNanos());
         List<Integer> pods = operator.voters();
         List<RaftGroupTracker<?, ?>> all = new ArrayList<>(cluster.hostedGroups());

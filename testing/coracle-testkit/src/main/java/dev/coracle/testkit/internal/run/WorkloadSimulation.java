@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 /** Runs the simulation for one seed, with {@link SimulatedClients} that use the state machine of a {@link Workload}. */
 public final class WorkloadSimulation<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         implements SeededSimulationRun {
-    static final Duration MAX_RUN_TIME = Duration.ofMinutes(10);
+    public static final Duration MAX_RUN_TIME = Duration.ofMinutes(10);
     private static final int ACTIONS = 500;
     private static final int ACTIONS_ON_DISK = 150;
     static final int MAX_COMMAND_BYTES = 4_096 + RequestIdEnvelope.HEAD_BYTES;
