@@ -1,0 +1,185 @@
+package dev.coracle.codec.internal;
+
+import com.google.protobuf.CodedOutputStream;
+import dev.coracle.raft.Check;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+
+/**
+ * Encodes and decodes one type as a protobuf message. Codecs are stateless, and a decoded value shares no memory with
+ * its input.
+ *
+ * <p>When decoding, absent fields are zero, unknown fields are skipped, and the last occurrence of a duplicated field
+ * wins.
+ *
+ * @param <T> the immutable type of the values
+ */
+public abstract class Codec<T> {
+    private final Presence presence;
+
+    /** Creates a codec with the given rule for writing fields that have default values. */
+    protected Codec(Presence presence) {
+        this.presence = presence;
+    }
+
+    /**
+     * Writes a value's fields in ascending order of field number. This is called twice: once to measure the size, and
+     * once to write.
+     */
+    protected abstract void write(T value, ProtobufWriter out) throws IOException;
+
+    /** Reads a value's fields until {@link ProtobufReader#next()} returns 0, and returns the value. */
+    protected abstract T read(ProtobufReader in) throws CodecException;
+
+    /**
+     * Returns the encoded size of a value in bytes.
+     *
+     * @throws IllegalArgumentException if the value cannot be represented in this format
+     * @throws ArithmeticException if the size exceeds the maximum length of an array
+     */
+    public final int sizeOf(T value) {
+        return measure(value).size();
+    }
+
+    /**
+     * Computes the encoded size of a value, and returns an object that can write the value without measuring it again.
+     *
+     * @throws IllegalArgumentException if the value cannot be represented in this format
+     * @throws ArithmeticException if the size exceeds the maximum length of an array
+     */
+    public final Measured<T> measure(T value) {
+        Measured.Lengths lengths = new Measured.Lengths();
+        ProtobufWriter counter = new ProtobufWriter(presence, null, lengths);
+        try {
+            write(value, counter);
+        } catch (IOException e) {
+            throw Check.unreachable("counting writes nothing: " + e.getMessage());
+        }
+        return new Measured<>(this, value, lengths, Math.toIntExact(counter.size()));
+    }
+
+    /**
+     * Writes a value to a stream, without a length prefix.
+     *
+     * @throws IllegalArgumentException if the value cannot be represented in this format
+     * @throws IOException if writing to the stream fails
+     */
+    public final void writeTo(T value, CodedOutputStream out) throws IOException {
+        measure(value).writeTo(out);
+    }
+
+    /** Writes a value, given the measured lengths of its nested messages. */
+    final void write(T value, CodedOutputStream out, Measured.Lengths lengths) throws IOException {
+        write(value, new ProtobufWriter(presence, out, lengths));
+    }
+
+    /**
+     * Returns a value's encoded size if it can be computed directly, as a shortcut. Returns -1 if the value must be
+     * measured field by field, which is always the case if it has nested messages.
+     */
+    int knownSize(T value) {
+        return -1;
+    }
+
+    /**
+     * Writes a value as a nested message, or only computes its size if {@code outer} is measuring. This codec's
+     * {@link Presence} setting decides whether fields with default values are written. The outer message's setting does
+     * not apply.
+     */
+    final void writeWithin(T value, ProtobufWriter outer) throws IOException {
+        if (outer.follows(presence)) {
+            write(value, outer);
+        } else {
+            ProtobufWriter inner = outer.with(presence);
+            write(value, inner);
+            outer.add(inner);
+        }
+    }
+
+    /**
+     * Encodes a value to a new byte array.
+     *
+     * @throws IllegalArgumentException if the value cannot be represented in this format
+     */
+    public final byte[] encode(T value) {
+        Measured<T> measured = measure(value);
+        byte[] bytes = new byte[measured.size()];
+        write(measured, CodedOutputStream.newInstance(bytes));
+        return bytes;
+    }
+
+    /**
+     * Encodes a value into an array at the given offset, and returns the number of bytes written.
+     *
+     * @throws IndexOutOfBoundsException if the value does not fit, in which case nothing is written
+     */
+    public final int write(T value, byte[] target, int offset) {
+        Measured<T> measured = measure(value);
+        int size = measured.size();
+        Objects.checkFromIndexSize(offset, size, target.length);
+        write(measured, CodedOutputStream.newInstance(target, offset, size));
+        return size;
+    }
+
+    /**
+     * Encodes a value into a buffer at its position, and advances the position.
+     *
+     * @throws IndexOutOfBoundsException if the value does not fit, in which case nothing is written
+     */
+    public final void write(T value, ByteBuffer target) {
+        Measured<T> measured = measure(value);
+        Objects.checkFromIndexSize(0, measured.size(), target.remaining());
+        write(measured, CodedOutputStream.newInstance(target));
+    }
+
+    /**
+     * Decodes a value from a whole byte array.
+     *
+     * @throws CodecException if the bytes are not a valid encoding
+     */
+    public final T decode(byte[] bytes) throws CodecException {
+        return read(ProtobufReader.of(bytes, 0, bytes.length));
+    }
+
+    /**
+     * Decodes a value from a range of a byte array.
+     *
+     * @throws CodecException if the bytes are not a valid encoding
+     */
+    public final T decode(byte[] bytes, int offset, int length) throws CodecException {
+        Objects.checkFromIndexSize(offset, length, bytes.length);
+        return read(ProtobufReader.of(bytes, offset, length));
+    }
+
+    /**
+     * Decodes a value from a buffer's remaining bytes, without changing its position.
+     *
+     * @throws CodecException if the bytes are not a valid encoding
+     */
+    public final T decode(ByteBuffer source) throws CodecException {
+        return read(ProtobufReader.of(source));
+    }
+
+    /**
+     * Decodes a value of limited size from a buffer's remaining bytes, without changing its position.
+     *
+     * @param limitBytes the maximum input size; larger input is rejected before anything is allocated
+     * @throws CodecException if the input is too large, or is not a valid encoding
+     */
+    public final T decode(ByteBuffer source, int limitBytes) throws CodecException {
+        if (source.remaining() > limitBytes) {
+            throw new CodecException("size", 0, source.remaining() + " bytes are more than the limit of " + limitBytes);
+        }
+        return decode(source);
+    }
+
+    private static void write(Measured<?> value, CodedOutputStream out) {
+        try {
+            value.writeTo(out);
+            out.flush();
+        } catch (IOException e) {
+            throw Check.unreachable("the size was counted and there was room: " + e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,65 @@
+package dev.coracle.codec.internal;
+
+import com.google.protobuf.CodedOutputStream;
+import java.io.IOException;
+import java.util.Arrays;
+
+/**
+ * A value together with its precomputed encoded size. It can be written any number of times, from any thread, without
+ * being measured again.
+ *
+ * @param <T> the type of the value
+ */
+public final class Measured<T> {
+    private final Codec<T> codec;
+    private final T value;
+    private final Lengths lengths;
+    private final int size;
+
+    Measured(Codec<T> codec, T value, Lengths lengths, int size) {
+        this.codec = codec;
+        this.value = value;
+        this.lengths = lengths;
+        this.size = size;
+    }
+
+    /** Returns the exact encoded size of the value in bytes. */
+    public int size() {
+        return size;
+    }
+
+    /**
+     * Writes the value to a stream, without a length prefix.
+     *
+     * @throws IOException if writing to the stream fails
+     */
+    public void writeTo(CodedOutputStream out) throws IOException {
+        codec.write(value, out, lengths);
+    }
+
+    /**
+     * The encoded sizes of the protobuf messages that are nested in a value, in the order in which they are written.
+     */
+    static final class Lengths {
+        private static final int FEW = 8;
+
+        private int[] values = {};
+        private int count;
+
+        /** Reserves a slot for the length of the next nested message, and returns its index. */
+        int begin() {
+            if (count == values.length) {
+                values = Arrays.copyOf(values, Math.max(FEW, 2 * count));
+            }
+            return count++;
+        }
+
+        void end(int place, int length) {
+            values[place] = length;
+        }
+
+        int get(int place) {
+            return values[place];
+        }
+    }
+}

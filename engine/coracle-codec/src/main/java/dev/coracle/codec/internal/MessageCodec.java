@@ -1,0 +1,41 @@
+package dev.coracle.codec.internal;
+
+import dev.coracle.raft.ConfChangeCodec;
+import dev.coracle.raft.ConfState;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.HardState;
+import dev.coracle.raft.Message;
+import dev.coracle.raft.Snapshot;
+import dev.coracle.raft.SnapshotMetadata;
+
+/**
+ * The codecs of one wire protocol for everything that the Raft core sends or stores.
+ *
+ * <p>Terms and indexes of 2^63 or more are rejected, whereas IDs may be any 64-bit number. Fields that a message's type
+ * does not use are ignored.
+ */
+public interface MessageCodec {
+    /**
+     * Returns the codec for messages between nodes. It throws {@link IllegalArgumentException} for local messages to
+     * and from the storage and apply threads, and for message types that the protocol does not support.
+     */
+    Codec<Message> messages();
+
+    /** Returns the codec for log entries. */
+    Codec<Entry> entries();
+
+    /** Returns the codec for the hard state, which is a node's persistent term, vote and commit index. */
+    Codec<HardState> hardStates();
+
+    /** Returns the codec for cluster configurations, which list the voters and learners. */
+    Codec<ConfState> confStates();
+
+    /** Returns the codec for a snapshot's metadata: its index, term and configuration. */
+    Codec<SnapshotMetadata> snapshotMetadata();
+
+    /** Returns the codec for complete snapshots, including their data. */
+    Codec<Snapshot> snapshots();
+
+    /** Returns the codec for configuration changes, which are stored as the data of log entries. */
+    ConfChangeCodec confChanges();
+}

@@ -1,0 +1,197 @@
+package dev.coracle.codec.internal;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.WireFormat;
+import dev.coracle.raft.Bytes;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes the fields of one protobuf message, or only measures their size. A {@link Codec} uses the same code for both,
+ * so that size and output always agree. Fields must be written in ascending order of field number, as generated code
+ * does.
+ */
+public final class ProtobufWriter {
+    private final Presence presence;
+    private final @Nullable CodedOutputStream out;
+    private final Measured.Lengths lengths;
+    private long size;
+
+    /**
+     * The number of nested messages written so far, which is the position of the next one's size in {@code lengths}.
+     */
+    private int next;
+
+    /**
+     * Creates a writer for {@code out}. If {@code out} is null, the writer only measures, and records the lengths of
+     * nested messages.
+     */
+    ProtobufWriter(Presence presence, @Nullable CodedOutputStream out, Measured.Lengths lengths) {
+        this.presence = presence;
+        this.out = out;
+        this.lengths = lengths;
+    }
+
+    /** Returns the number of bytes measured so far. */
+    long size() {
+        return size;
+    }
+
+    /** Writes an unsigned 64-bit integer field. */
+    public void uint64(int number, long value) throws IOException {
+        if (value == 0 && presence == Presence.IMPLICIT) {
+            return;
+        }
+        if (out == null) {
+            size += CodedOutputStream.computeUInt64Size(number, value);
+        } else {
+            out.writeUInt64(number, value);
+        }
+    }
+
+    /** Writes a signed 64-bit integer field (protobuf's int64), which takes ten bytes for a negative value. */
+    public void int64(int number, long value) throws IOException {
+        uint64(number, value);
+    }
+
+    /** Writes a boolean field. */
+    public void bool(int number, boolean value) throws IOException {
+        uint64(number, value ? 1 : 0);
+    }
+
+    /** Writes a bytes field, unless the value is {@code null}. */
+    public void bytes(int number, byte @Nullable [] value) throws IOException {
+        if (value == null || (value.length == 0 && presence == Presence.IMPLICIT)) {
+            return;
+        }
+        if (out == null) {
+            size += CodedOutputStream.computeByteArraySize(number, value);
+        } else {
+            out.writeByteArray(number, value);
+        }
+    }
+
+    /** Writes a bytes field, unless the value is empty. */
+    public void bytes(int number, Bytes value) throws IOException {
+        if (!value.isEmpty()) {
+            bytes(number, value.array());
+        }
+    }
+
+    /** Writes a bytes field from a {@code ByteString}, without an intermediate copy. */
+    public void byteString(int number, ByteString value) throws IOException {
+        if (value.isEmpty() && presence == Presence.IMPLICIT) {
+            return;
+        }
+        if (out == null) {
+            size += CodedOutputStream.computeBytesSize(number, value);
+        } else {
+            out.writeBytes(number, value);
+        }
+    }
+
+    /** Writes a string field as UTF-8. */
+    public void string(int number, String value) throws IOException {
+        if (!value.isEmpty() || presence == Presence.EXPLICIT) {
+            element(number, value);
+        }
+    }
+
+    /** Writes a repeated string field, including any empty strings. */
+    public void strings(int number, List<String> values) throws IOException {
+        for (String value : values) {
+            element(number, value);
+        }
+    }
+
+    /**
+     * Writes a repeated unsigned integer field. The values are packed with {@link Presence#IMPLICIT}, and unpacked with
+     * {@link Presence#EXPLICIT}.
+     */
+    public void uint64s(int number, List<Long> values) throws IOException {
+        if (presence == Presence.EXPLICIT) {
+            for (long value : values) {
+                uint64(number, value);
+            }
+        } else if (!values.isEmpty()) {
+            int length = 0;
+            for (long value : values) {
+                length = Math.addExact(length, CodedOutputStream.computeUInt64SizeNoTag(value));
+            }
+            head(number, length);
+            for (long value : values) {
+                if (out == null) {
+                    size += CodedOutputStream.computeUInt64SizeNoTag(value);
+                } else {
+                    out.writeUInt64NoTag(value);
+                }
+            }
+        }
+    }
+
+    /** Writes a nested message field, even if the message is empty. */
+    public <T> void message(int number, Codec<T> codec, T value) throws IOException {
+        int known = codec.knownSize(value);
+        if (known >= 0) {
+            head(number, known);
+            if (out == null) {
+                size += known;
+            } else {
+                codec.writeWithin(value, this);
+            }
+        } else if (out == null) {
+            int place = lengths.begin();
+            long before = size;
+            codec.writeWithin(value, this);
+            int length = Math.toIntExact(size - before);
+            lengths.end(place, length);
+            head(number, length);
+        } else {
+            head(number, lengths.get(next++));
+            codec.writeWithin(value, this);
+        }
+    }
+
+    /**
+     * Returns a writer that writes to the same output as this one, but uses {@code other} to decide whether fields with
+     * default values are written.
+     */
+    ProtobufWriter with(Presence other) {
+        ProtobufWriter inner = new ProtobufWriter(other, out, lengths);
+        inner.next = next;
+        return inner;
+    }
+
+    /** Checks whether this writer follows the given rule for writing fields with default values. */
+    boolean follows(Presence rule) {
+        return presence == rule;
+    }
+
+    /**
+     * Continues after a nested message that {@code inner}, a writer from {@link #with}, has processed. Adds the bytes
+     * that it measured, and skips the precomputed message lengths that it used.
+     */
+    void add(ProtobufWriter inner) {
+        size += inner.size;
+        next = inner.next;
+    }
+
+    private void element(int number, String value) throws IOException {
+        if (out == null) {
+            size += CodedOutputStream.computeStringSize(number, value);
+        } else {
+            out.writeString(number, value);
+        }
+    }
+
+    private void head(int number, int length) throws IOException {
+        if (out == null) {
+            size += CodedOutputStream.computeTagSize(number) + CodedOutputStream.computeUInt32SizeNoTag(length);
+        } else {
+            out.writeTag(number, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+            out.writeUInt32NoTag(length);
+        }
+    }
+}
