@@ -342,6 +342,7 @@
                 <sourceFileExclude>module-info.java</sourceFileExclude>
                 <sourceFileExclude>**/internal/**</sourceFileExclude>
                 <sourceFileExclude>dev/coracle/node/host/**</sourceFileExclude>
+                <sourceFileExclude>dev/coracle/node/storage/**</sourceFileExclude>
                 <sourceFileExclude>dev/coracle/node/text/**</sourceFileExclude>
                 <sourceFileExclude>dev/coracle/node/transport/**</sourceFileExclude>
                 <sourceFileExclude>dev/coracle/raft/*/*</sourceFileExclude>

@@ -13,6 +13,13 @@ module dev.coracle.node {
     exports dev.coracle.node.host to
             dev.coracle,
             dev.coracle.testkit;
+    exports dev.coracle.node.storage to
+            dev.coracle,
+            dev.coracle.commands,
+            dev.coracle.contracts,
+            dev.coracle.rocksdb,
+            dev.coracle.sim,
+            dev.coracle.wal;
     exports dev.coracle.node.text to
             dev.coracle,
             dev.coracle.cli,

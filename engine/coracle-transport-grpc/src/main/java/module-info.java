@@ -25,12 +25,18 @@ module dev.coracle.transport.grpc {
             dev.coracle.testkit;
     exports dev.coracle.transport.grpc.internal.dial to
             dev.coracle.testkit;
+    exports dev.coracle.transport.grpc.internal.endpoint to
+            dev.coracle;
     exports dev.coracle.transport.grpc.internal.wire to
             dev.coracle.testkit;
     exports dev.coracle.transport.grpc.internal.port to
             dev.coracle.etcd;
+    exports dev.coracle.transport.grpc.internal.spi to
+            dev.coracle,
+            dev.coracle.testkit;
     exports dev.coracle.transport.grpc.internal.support to
             dev.coracle.etcd;
     exports dev.coracle.transport.grpc.internal.tls to
+            dev.coracle,
             dev.coracle.etcd;
 }

@@ -7,6 +7,11 @@ module dev.coracle.wal {
     requires static transitive org.jspecify;
 
     exports dev.coracle.wal;
+    exports dev.coracle.wal.internal.tools to
+            dev.coracle,
+            dev.coracle.benchmarks,
+            dev.coracle.commands,
+            dev.coracle.examples;
     exports dev.coracle.wal.shared to
             dev.coracle,
             dev.coracle.cli,

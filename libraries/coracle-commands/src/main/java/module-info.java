@@ -12,8 +12,12 @@ module dev.coracle.commands {
 
     exports dev.coracle.commands;
     exports dev.coracle.commands.internal to
-            dev.coracle.cli;
+            dev.coracle.cli,
+            dev.coracle.examples,
+            dev.coracle.server;
 
     opens dev.coracle.commands to
+            info.picocli;
+    opens dev.coracle.commands.internal to
             info.picocli;
 }

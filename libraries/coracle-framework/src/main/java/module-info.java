@@ -17,7 +17,6 @@ module dev.coracle {
     exports dev.coracle.internal.access to
             dev.coracle.entities,
             dev.coracle.junit,
-            dev.coracle.scenarios,
             dev.coracle.spring,
             dev.coracle.store,
             dev.coracle.testkit;
@@ -39,7 +38,6 @@ module dev.coracle {
             dev.coracle.etcd;
     exports dev.coracle.internal.world to
             dev.coracle.junit,
-            dev.coracle.scenarios,
             dev.coracle.store,
             dev.coracle.testkit;
 }

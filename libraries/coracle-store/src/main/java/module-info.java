@@ -11,6 +11,7 @@ module dev.coracle.store {
             dev.coracle.etcd,
             dev.coracle.testkit;
     exports dev.coracle.store.internal.facade to
+            dev.coracle.cli,
             dev.coracle.etcd,
             dev.coracle.junit,
             dev.coracle.testkit;

@@ -2,7 +2,7 @@ package dev.coracle.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.codec.MemStoreInsert;
+import dev.coracle.codec.Bincode;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Entry;
@@ -52,7 +52,11 @@ class LogToolsTest {
         try (WalLogStore store =
                 WalLogStore.open(disk, wal, FileSnapshotStore.open(disk, data.resolve("snap"), 0), options)) {
             for (long index = 1; index <= 40; index++) {
-                byte[] insert = new MemStoreInsert(index, "é" + index).encode();
+                byte[] insert = new Bincode.Writer()
+                        .u32(0)
+                        .u64(index)
+                        .string("é" + index)
+                        .toByteArray();
                 store.append(0, new HardState(1, 1, index - 1), List.of(new Entry(1, index, EntryType.NORMAL, insert)));
                 store.sync();
             }

@@ -122,8 +122,9 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
     static PackageOrder ofTransport(String root) {
         return new PackageOrder(
                 root + ".transport.grpc",
-                List.of("GrpcTransport", "GrpcTransportConfig", "GrpcClient", "RaftServiceClient"),
+                List.of("GrpcClient", "RaftServiceClient"),
                 List.of(
+                        "spi",
                         "support",
                         "tls",
                         "wire",
@@ -136,7 +137,8 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                         "streams",
                         "snapshots",
                         "raftify",
-                        "server"),
+                        "server",
+                        "endpoint"),
                 List.of(root + ".etcd", root + ".testkit", root + ".scenarios"));
     }
 
@@ -150,7 +152,7 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
     static PackageOrder ofStore(String root) {
         return new PackageOrder(
                 root + ".store",
-                List.of("StoreInspector", "Store$Builder"),
+                List.of("Store$Builder"),
                 List.of("model", "wire", "client", "member", "lock", "facade"),
                 List.of(root + ".testkit", root + ".scenarios", root + ".etcd", root + ".junit"));
     }

@@ -1,5 +1,7 @@
 package dev.coracle.codec;
 
+import dev.coracle.codec.internal.ProtobufReader;
+import dev.coracle.codec.internal.SocketAddresses;
 import java.io.ByteArrayOutputStream;
 import java.net.Inet6Address;
 import java.net.InetAddress;
@@ -11,9 +13,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,13 +72,6 @@ public final class Bincode {
             addresses.add(in.address("addresses"));
         }
         return Collections.unmodifiableList(addresses);
-    }
-
-    /** Returns an unmodifiable copy of a map, sorted by unsigned key. */
-    static <V> NavigableMap<Long, V> ascending(Map<Long, V> map) {
-        NavigableMap<Long, V> copy = new TreeMap<>(Long::compareUnsigned);
-        map.forEach(copy::put);
-        return Collections.unmodifiableNavigableMap(copy);
     }
 
     /** Writes a sequence of values in Bincode format to a byte array. */

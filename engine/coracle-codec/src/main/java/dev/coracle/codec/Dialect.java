@@ -6,21 +6,9 @@ package dev.coracle.codec;
  */
 public enum Dialect {
     /** Coracle's native protocol: etcd's message format, with commands wrapped in Coracle's own envelope. */
-    NATIVE(EtcdCodec.INSTANCE),
+    NATIVE,
     /** The protocol of etcd's raft library, whose messages are defined in {@code raftpb}. */
-    ETCD(EtcdCodec.INSTANCE),
+    ETCD,
     /** The protocol of the Rust library raft-rs, whose messages are defined in {@code eraftpb}. */
-    RAFT_RS(RaftRsCodec.INSTANCE);
-
-    @SuppressWarnings("ImmutableEnumChecker") // The codecs are stateless, and thus immutable.
-    private final MessageCodec codec;
-
-    Dialect(MessageCodec codec) {
-        this.codec = codec;
-    }
-
-    /** Returns the codecs for the Raft messages and log entries of this protocol. */
-    public MessageCodec codec() {
-        return codec;
-    }
+    RAFT_RS
 }

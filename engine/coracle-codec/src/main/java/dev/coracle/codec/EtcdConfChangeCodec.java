@@ -1,8 +1,9 @@
 package dev.coracle.codec;
 
+import dev.coracle.codec.internal.ConfChangeFormat;
+import dev.coracle.codec.internal.Presence;
 import dev.coracle.raft.ConfChange;
 import dev.coracle.raft.ConfChangeCodec;
-import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeType;
 import dev.coracle.raft.ConfChangeV2;
 
@@ -26,14 +27,6 @@ public final class EtcdConfChangeCodec implements ConfChangeCodec {
             ConfChangeType.ADD_LEARNER_NODE);
 
     private EtcdConfChangeCodec() {}
-
-    /**
-     * Returns the codec for one step of a configuration change. Other codecs use it to nest such a step in their
-     * messages.
-     */
-    public Codec<ConfChangeSingle> singles() {
-        return format.singles();
-    }
 
     @Override
     public byte[] encode(ConfChange change) {

@@ -3,6 +3,10 @@ package dev.coracle.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.coracle.codec.internal.InitialRole;
+import dev.coracle.codec.internal.Peers;
+import dev.coracle.codec.internal.SocketAddresses;
+import dev.coracle.codec.internal.TlsConfig;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

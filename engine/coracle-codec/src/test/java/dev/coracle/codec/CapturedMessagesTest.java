@@ -3,6 +3,7 @@ package dev.coracle.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.MessageType;
 import java.io.ByteArrayOutputStream;

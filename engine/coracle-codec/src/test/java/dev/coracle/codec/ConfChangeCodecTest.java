@@ -3,6 +3,7 @@ package dev.coracle.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.coracle.codec.internal.RaftRsConfChangeCodec;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfChange;
 import dev.coracle.raft.ConfChangeCodec;

@@ -2,6 +2,9 @@ package dev.coracle.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.codec.internal.Codec;
+import dev.coracle.codec.internal.EtcdCodec;
+import dev.coracle.codec.internal.RaftRsCodec;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
 import java.util.List;

@@ -2,6 +2,7 @@ package dev.coracle.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.codec.internal.MessageCodec;
 import dev.coracle.raft.ConfChangeCodec;
 import dev.coracle.raft.ConfChangeCodec.MalformedException;
 import dev.coracle.raft.ConfChangeType;
@@ -37,7 +38,7 @@ class HostileBytesTest {
     void everyTruncationAndEveryFlippedBitIsAValueOrARefusal(Dialect dialect) {
         Random random = seeded("damage " + dialect);
         Samples samples = new Samples(random, dialect);
-        MessageCodec codec = dialect.codec();
+        MessageCodec codec = MessageCodec.of(dialect);
         ConfChangeCodec changes = codec.confChanges();
         for (int round = 0; round < 10; round++) {
             for (MessageType type : MessageType.values()) {
@@ -60,7 +61,7 @@ class HostileBytesTest {
     @EnumSource(names = {"ETCD", "RAFT_RS"})
     void randomBytesAreAValueOrARefusal(Dialect dialect) {
         Random random = seeded("noise " + dialect);
-        MessageCodec codec = dialect.codec();
+        MessageCodec codec = MessageCodec.of(dialect);
         List<Decoder> decoders = List.of(
                 codec.messages()::decode,
                 codec.entries()::decode,
@@ -89,11 +90,11 @@ class HostileBytesTest {
     @Test
     void aHostileLengthAllocatesNothing() {
         for (Dialect dialect : Dialect.values()) {
-            attempt(dialect.codec().entries()::decode, Hex.bytes("22 ff ff ff ff 07"));
-            attempt(dialect.codec().messages()::decode, Hex.bytes("3a ff ff ff ff 07"));
-            attempt(dialect.codec().messages()::decode, Hex.bytes("62 80 80 80 80 f8 ff ff ff ff 01"));
-            attempt(dialect.codec().confStates()::decode, Hex.bytes("0a ff ff ff ff 07"));
-            attempt(dialect.codec().entries()::decode, Hex.bytes("3a ff ff ff ff 07"));
+            attempt(MessageCodec.of(dialect).entries()::decode, Hex.bytes("22 ff ff ff ff 07"));
+            attempt(MessageCodec.of(dialect).messages()::decode, Hex.bytes("3a ff ff ff ff 07"));
+            attempt(MessageCodec.of(dialect).messages()::decode, Hex.bytes("62 80 80 80 80 f8 ff ff ff ff 01"));
+            attempt(MessageCodec.of(dialect).confStates()::decode, Hex.bytes("0a ff ff ff ff 07"));
+            attempt(MessageCodec.of(dialect).entries()::decode, Hex.bytes("3a ff ff ff ff 07"));
         }
         assertThat(values).isZero();
     }

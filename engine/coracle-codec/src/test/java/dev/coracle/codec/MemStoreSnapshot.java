@@ -1,5 +1,6 @@
 package dev.coracle.codec;
 
+import dev.coracle.codec.internal.Peers;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
@@ -14,7 +15,7 @@ public record MemStoreSnapshot(NavigableMap<Long, String> values) {
 
     /** Creates a snapshot with an unmodifiable, sorted copy of the map. */
     public MemStoreSnapshot {
-        values = Bincode.ascending(values);
+        values = Peers.ascending(values);
     }
 
     /** Encodes this map as the data of a snapshot. */

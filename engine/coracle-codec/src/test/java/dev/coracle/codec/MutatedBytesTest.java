@@ -1,5 +1,12 @@
 package dev.coracle.codec;
 
+import dev.coracle.codec.internal.Codec;
+import dev.coracle.codec.internal.InitialRole;
+import dev.coracle.codec.internal.MessageCodec;
+import dev.coracle.codec.internal.Peers;
+import dev.coracle.codec.internal.RaftifyCodecs;
+import dev.coracle.codec.internal.SocketAddresses;
+import dev.coracle.codec.internal.TlsConfig;
 import dev.coracle.codec.raftify.ChangeConfigArgs;
 import dev.coracle.codec.raftify.ChangeConfigResponse;
 import dev.coracle.codec.raftify.ChangeConfigResultType;
@@ -61,7 +68,7 @@ class MutatedBytesTest {
     void whatTheCoreSendsAndStores(Dialect dialect) {
         Mutations mutations = new Mutations("the core's formats in the dialect " + dialect, SEED);
         Samples samples = new Samples(mutations.random(), dialect);
-        MessageCodec codec = dialect.codec();
+        MessageCodec codec = MessageCodec.of(dialect);
         for (MessageType type : MessageType.values()) {
             if (type.ordinal() <= MessageType.PRE_VOTE_REPLY.ordinal()) {
                 mutate(mutations, codec.messages(), samples.message(type));
@@ -82,14 +89,14 @@ class MutatedBytesTest {
         Mutations mutations = new Mutations("raftify's service", SEED);
         dev.coracle.codec.raftify.Peers peers =
                 new dev.coracle.codec.raftify.Peers(List.of(new Peer(1, "a:1"), new Peer(2, "b:2")));
-        mutate(mutations, RequestIdArgs.CODEC, new RequestIdArgs("127.0.0.1:60061"));
+        mutate(mutations, RaftifyCodecs.REQUEST_ID_ARGS, new RequestIdArgs("127.0.0.1:60061"));
         mutate(
                 mutations,
-                RequestIdResponse.CODEC,
+                RaftifyCodecs.REQUEST_ID_RESPONSE,
                 new RequestIdResponse(ResultCode.OK, 2, "b:2", 3, Bytes.of((byte) 1), "no"));
         mutate(
                 mutations,
-                ChangeConfigArgs.CODEC,
+                RaftifyCodecs.CHANGE_CONFIG_ARGS,
                 new ChangeConfigArgs(
                         List.of("a:1", "b:2"),
                         List.of(
@@ -97,13 +104,13 @@ class MutatedBytesTest {
                                 new ConfChangeSingle(ConfChangeType.REMOVE_NODE, 6))));
         mutate(
                 mutations,
-                ChangeConfigResponse.CODEC,
+                RaftifyCodecs.CHANGE_CONFIG_RESPONSE,
                 new ChangeConfigResponse(ChangeConfigResultType.REJECTED, List.of(5L, 6L), Bytes.of((byte) 1), "no"));
-        mutate(mutations, ProposeArgs.CODEC, new ProposeArgs(Bytes.of((byte) 1, (byte) 2)));
-        mutate(mutations, ProposeResponse.CODEC, new ProposeResponse("no"));
-        mutate(mutations, GetPeersResponse.CODEC, new GetPeersResponse("{}"));
-        mutate(mutations, DebugNodeResponse.CODEC, new DebugNodeResponse("{\"id\":1}"));
-        mutate(mutations, dev.coracle.codec.raftify.Peers.CODEC, peers);
+        mutate(mutations, RaftifyCodecs.PROPOSE_ARGS, new ProposeArgs(Bytes.of((byte) 1, (byte) 2)));
+        mutate(mutations, RaftifyCodecs.PROPOSE_RESPONSE, new ProposeResponse("no"));
+        mutate(mutations, RaftifyCodecs.GET_PEERS_RESPONSE, new GetPeersResponse("{}"));
+        mutate(mutations, RaftifyCodecs.DEBUG_NODE_RESPONSE, new DebugNodeResponse("{\"id\":1}"));
+        mutate(mutations, RaftifyCodecs.PEERS, peers);
     }
 
     @Test

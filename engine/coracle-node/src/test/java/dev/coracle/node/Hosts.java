@@ -1,5 +1,7 @@
 package dev.coracle.node;
 
+import dev.coracle.node.storage.MemoryLogStore;
+import dev.coracle.node.storage.MemorySnapshotStore;
 import dev.coracle.raft.ConfChangeCodec;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Message;

@@ -3,6 +3,7 @@ package dev.coracle.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.coracle.node.storage.TermIndex;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.EntryId;
 import java.util.Random;

@@ -1,6 +1,8 @@
 package dev.coracle.wal;
 
-import dev.coracle.codec.EtcdCodec;
+import static dev.coracle.wal.internal.SnapshotFiles.fileName;
+
+import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import dev.coracle.node.SnapshotStore;
@@ -10,6 +12,12 @@ import dev.coracle.raft.Check;
 import dev.coracle.raft.EntryId;
 import dev.coracle.raft.Snapshot;
 import dev.coracle.raft.SnapshotMetadata;
+import dev.coracle.wal.internal.SegmentDirectory;
+import dev.coracle.wal.internal.SnapshotFileHeader;
+import dev.coracle.wal.internal.SnapshotFileReader;
+import dev.coracle.wal.internal.SnapshotFiles;
+import dev.coracle.wal.internal.SnapshotFiles.DamagedSnapshotException;
+import dev.coracle.wal.internal.StorageExceptionFactory;
 import dev.coracle.wal.record.RunningChecksum;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -22,7 +30,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -49,7 +56,6 @@ public final class FileSnapshotStore implements SnapshotStore {
     /** The number of bytes after which a growing snapshot file is synced, so that the final sync stays short. */
     private static final long SYNC_BYTES = 32 << 20;
 
-    private static final String SUFFIX = ".snap";
     private static final int HEX = 16;
     private static final Pattern NAME = Pattern.compile("([0-9a-f]{16})-([0-9a-f]{16})\\.snap");
     private static final Comparator<EntryId> NEWEST_FIRST = Comparator.comparingLong(EntryId::term)
@@ -213,32 +219,8 @@ public final class FileSnapshotStore implements SnapshotStore {
         return directory;
     }
 
-    /**
-     * Returns a snapshot's metadata, or null if the snapshot is missing or damaged. A damaged snapshot is added to
-     * {@code damaged}.
-     */
-    @Nullable
-    SnapshotMetadata findSound(EntryId id, List<EntryId> damaged) throws StorageException {
-        try {
-            if (!disk.exists(directory.resolve(fileName(id)))) {
-                return null;
-            }
-        } catch (IOException e) {
-            throw StorageExceptionFactory.failed("read", directory.resolve(fileName(id)), e);
-        }
-        try (Source source = open(group, id)) {
-            return source.metadata();
-        } catch (DamagedSnapshotException e) {
-            // Omit the exception's advice to restore the file, which applies only if there is no fallback.
-            LOG.warn(
-                    "skipping the damaged snapshot {}: {}",
-                    directory.resolve(fileName(id)),
-                    String.valueOf(e.getCause()));
-            damaged.add(id);
-            return null;
-        } catch (IOException e) {
-            throw StorageExceptionFactory.failed("read", directory.resolve(fileName(id)), e);
-        }
+    SnapshotFiles files() {
+        return new SnapshotFiles(disk, directory, group);
     }
 
     /** Renames a damaged snapshot, so that it is not used again but remains available for inspection. */
@@ -269,28 +251,12 @@ public final class FileSnapshotStore implements SnapshotStore {
         }
     }
 
-    static String fileName(EntryId id) {
-        return String.format(Locale.ROOT, "%016x-%016x%s", id.term(), id.index(), SUFFIX);
-    }
-
     private static @Nullable EntryId parse(String name) {
         Matcher matcher = NAME.matcher(name);
         return matcher.matches()
                 ? new EntryId(
                         Long.parseUnsignedLong(matcher.group(1), HEX), Long.parseUnsignedLong(matcher.group(2), HEX))
                 : null;
-    }
-
-    /** Thrown if a snapshot file fails verification. */
-    static final class DamagedSnapshotException extends StorageException {
-        private static final long serialVersionUID = 1L;
-
-        DamagedSnapshotException(Path path, IOException cause) {
-            super(
-                    "the snapshot " + path + " is damaged: " + cause.getMessage()
-                            + "; restore it, or let this node join again",
-                    cause);
-        }
     }
 
     private static final class FileSource implements Source {

@@ -1,10 +1,17 @@
 package dev.coracle.wal;
 
-import dev.coracle.node.Directories;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.storage.Directories;
 import dev.coracle.raft.SnapshotMetadata;
+import dev.coracle.wal.internal.RecordType;
+import dev.coracle.wal.internal.RecordWriter;
+import dev.coracle.wal.internal.SegmentDirectory;
+import dev.coracle.wal.internal.SegmentName;
+import dev.coracle.wal.internal.SnapshotRecordCodec;
+import dev.coracle.wal.internal.StorageExceptionFactory;
+import dev.coracle.wal.internal.SyncPositionFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -5,6 +5,15 @@ import dev.coracle.node.DiskFile;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.EntryId;
+import dev.coracle.wal.internal.LastSyncedPosition;
+import dev.coracle.wal.internal.LogReplay;
+import dev.coracle.wal.internal.MultiSegmentReader;
+import dev.coracle.wal.internal.SegmentDirectory;
+import dev.coracle.wal.internal.SegmentName;
+import dev.coracle.wal.internal.SegmentReader;
+import dev.coracle.wal.internal.StorageExceptionFactory;
+import dev.coracle.wal.internal.SyncPositionFile;
+import dev.coracle.wal.internal.WalSegment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -60,7 +69,7 @@ final class WalOpener {
                     + ". Give this node its own directory");
         }
         List<EntryId> damagedSnapshots = new ArrayList<>();
-        LogStore.Recovered recovered = replay.recover(snapshots, damagedSnapshots);
+        LogStore.Recovered recovered = replay.recover(snapshots.files(), damagedSnapshots);
 
         // Modify files only now that all checks have passed.
         SegmentDirectory.deleteTemporaries(disk, directory);

@@ -21,6 +21,9 @@ import dev.coracle.raft.HardState;
 import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.sim.SimDisk;
 import dev.coracle.sim.SimDisk.Operation;
+import dev.coracle.wal.internal.SegmentName;
+import dev.coracle.wal.internal.SnapshotFiles;
+import dev.coracle.wal.internal.WalMaintenanceWorker;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -473,7 +476,7 @@ final class CrashSweepTest {
         }
 
         void damage(SnapshotMetadata metadata) throws IOException {
-            Path path = log.snap.resolve(FileSnapshotStore.fileName(metadata.id()));
+            Path path = log.snap.resolve(SnapshotFiles.fileName(metadata.id()));
             try (var file = log.disk.open(path, Disk.Mode.WRITE)) {
                 file.write(ByteBuffer.wrap(new byte[] {77}), file.size() - 1);
                 file.sync();

@@ -3,9 +3,10 @@ package dev.coracle.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.EtcdCodec;
+import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
+import dev.coracle.wal.internal.EntryHeaderParser;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;

@@ -4,7 +4,7 @@ import static dev.coracle.wal.LogFixture.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
-import dev.coracle.codec.EtcdCodec;
+import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.contracts.Recovered;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.SnapshotStore;
@@ -14,6 +14,12 @@ import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
 import dev.coracle.raft.HardState;
 import dev.coracle.raft.SnapshotMetadata;
+import dev.coracle.wal.internal.RecordType;
+import dev.coracle.wal.internal.SegmentName;
+import dev.coracle.wal.internal.SnapshotFiles;
+import dev.coracle.wal.internal.tools.WalDump;
+import dev.coracle.wal.internal.tools.WalVerdict;
+import dev.coracle.wal.internal.tools.WalVerify;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -172,7 +178,7 @@ final class EtcdFixturesTest {
         for (int node = 1; node <= 3; node++) {
             LogFixture log = fixture(own, node);
             SnapshotMetadata metadata = log.recovered().snapshot();
-            Path path = log.snap.resolve(FileSnapshotStore.fileName(metadata.id()));
+            Path path = log.snap.resolve(SnapshotFiles.fileName(metadata.id()));
             byte[] file = Files.readAllBytes(path);
             byte[] data;
             try (SnapshotStore.Source source = log.snapshots().open(GROUP, metadata.id())) {

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.CodedInputStream;
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.EtcdCodec;
+import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.contracts.Samples;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.SnapshotStore.Sink;
@@ -19,6 +19,7 @@ import dev.coracle.raft.EntryId;
 import dev.coracle.raft.Snapshot;
 import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.sim.SimDisk;
+import dev.coracle.wal.internal.SnapshotFiles;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -371,7 +372,7 @@ class FileSnapshotStoreTest {
                 .isInstanceOf(IOException.class)
                 .hasMessage("No space left on device");
         assertThat(sim.disk.list(sim.snap))
-                .containsExactly(FileSnapshotStore.fileName(snapshot(5, 2).id()));
+                .containsExactly(SnapshotFiles.fileName(snapshot(5, 2).id()));
         try (Source source = sim.snapshots().open(GROUP, snapshot(5, 2).id())) {
             assertThat(source.data().readAllBytes()).containsExactly(1);
         }
@@ -402,6 +403,6 @@ class FileSnapshotStoreTest {
     }
 
     private Path path(SnapshotMetadata metadata) {
-        return log.snap.resolve(FileSnapshotStore.fileName(metadata.id()));
+        return log.snap.resolve(SnapshotFiles.fileName(metadata.id()));
     }
 }

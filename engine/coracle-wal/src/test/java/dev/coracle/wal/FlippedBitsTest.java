@@ -18,6 +18,9 @@ import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
 import dev.coracle.raft.HardState;
 import dev.coracle.sim.SimDisk;
+import dev.coracle.wal.internal.SegmentName;
+import dev.coracle.wal.internal.SnapshotFiles;
+import dev.coracle.wal.internal.SyncPositionFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -35,8 +38,7 @@ final class FlippedBitsTest {
     private static final WalOptions OPTIONS =
             SMALL.withSegmentBytes(1_024).withMaxBatchBytes(1_024).withMetadata(Bytes.of(hex("0102030405")));
 
-    private static final String NEWEST =
-            FileSnapshotStore.fileName(snapshot(6, 2).id());
+    private static final String NEWEST = SnapshotFiles.fileName(snapshot(6, 2).id());
 
     private final SimDisk disk = new SimDisk();
     private final LogFixture log = new LogFixture(disk.process(), Path.of("/data"), OPTIONS);
@@ -115,8 +117,7 @@ final class FlippedBitsTest {
 
     @Test
     void everyFlippedBitOfTheOnlySnapshotIsRefused() throws IOException, StorageException {
-        log.disk.delete(
-                log.snap.resolve(FileSnapshotStore.fileName(snapshot(2, 1).id())));
+        log.disk.delete(log.snap.resolve(SnapshotFiles.fileName(snapshot(2, 1).id())));
         log.disk.delete(log.wal.resolve(SegmentName.FIRST.fileName()));
         flip(log.snap, NEWEST, new Counts()).assertThatTheyAre(240, 0, 0, 0);
     }

@@ -8,6 +8,7 @@ import dev.coracle.node.StorageException;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.HardState;
 import dev.coracle.raft.SnapshotMetadata;
+import dev.coracle.wal.internal.SyncPositionFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

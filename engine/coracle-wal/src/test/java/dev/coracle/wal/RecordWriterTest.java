@@ -2,12 +2,13 @@ package dev.coracle.wal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.codec.EtcdCodec;
+import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
 import dev.coracle.sim.SimDisk;
+import dev.coracle.wal.internal.RecordWriter;
 import dev.coracle.wal.record.RunningChecksum;
 import java.io.IOException;
 import java.nio.ByteBuffer;

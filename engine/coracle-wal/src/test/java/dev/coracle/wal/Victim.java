@@ -11,6 +11,7 @@ import dev.coracle.node.StorageException;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.HardState;
 import dev.coracle.raft.SnapshotMetadata;
+import dev.coracle.wal.internal.WalMaintenanceWorker;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;

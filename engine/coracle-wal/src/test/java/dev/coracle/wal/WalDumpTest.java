@@ -12,6 +12,10 @@ import dev.coracle.node.FileDisk;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.SnapshotMetadata;
+import dev.coracle.wal.internal.SegmentName;
+import dev.coracle.wal.internal.SnapshotFiles;
+import dev.coracle.wal.internal.tools.WalDump;
+import dev.coracle.wal.internal.tools.WalVerdict;
 import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -136,7 +140,7 @@ final class WalDumpTest {
                 store.appendSnapshot(GROUP, snapshot(index, 1));
             }
         }
-        Path newest = log.snap.resolve(FileSnapshotStore.fileName(snapshot(3, 1).id()));
+        Path newest = log.snap.resolve(SnapshotFiles.fileName(snapshot(3, 1).id()));
         byte[] bytes = Files.readAllBytes(newest);
         bytes[bytes.length - 1] ^= 1;
         Files.write(newest, bytes);

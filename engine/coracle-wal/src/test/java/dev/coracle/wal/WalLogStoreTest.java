@@ -19,6 +19,9 @@ import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
 import dev.coracle.raft.HardState;
 import dev.coracle.sim.SimDisk;
+import dev.coracle.wal.internal.RecordType;
+import dev.coracle.wal.internal.SegmentName;
+import dev.coracle.wal.internal.SnapshotFiles;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -220,7 +223,7 @@ class WalLogStoreTest {
     @Test
     void aDamagedSnapshotIsSetAsideAndTheOneBeforeItTaken() throws IOException, StorageException {
         writeWithSnapshots();
-        Path newest = log.snap.resolve(FileSnapshotStore.fileName(snapshot(4, 1).id()));
+        Path newest = log.snap.resolve(SnapshotFiles.fileName(snapshot(4, 1).id()));
         byte[] bytes = Files.readAllBytes(newest);
         bytes[bytes.length - 1] ^= 1;
         Files.write(newest, bytes);

@@ -2,6 +2,13 @@ package dev.coracle.wal;
 
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
+import dev.coracle.wal.internal.LastSyncedPosition;
+import dev.coracle.wal.internal.MultiSegmentReader;
+import dev.coracle.wal.internal.SegmentDirectory;
+import dev.coracle.wal.internal.SegmentName;
+import dev.coracle.wal.internal.StorageExceptionFactory;
+import dev.coracle.wal.internal.SyncPositionFile;
+import dev.coracle.wal.internal.WalSegment;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -50,7 +57,12 @@ public final class WalReader {
         try {
             MultiSegmentReader records = new MultiSegmentReader(segments, maxBatchBytes, mark);
             while (records.next()) {
-                sink.accept(records.record());
+                sink.accept(new WalRecord(
+                        records.segment().path(),
+                        records.offset(),
+                        records.type(),
+                        records.checksum(),
+                        records.data()));
             }
             return Optional.ofNullable(records.tornTail());
         } finally {

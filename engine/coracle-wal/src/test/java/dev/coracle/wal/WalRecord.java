@@ -1,6 +1,7 @@
 package dev.coracle.wal;
 
 import dev.coracle.raft.Bytes;
+import dev.coracle.wal.internal.RecordType;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 

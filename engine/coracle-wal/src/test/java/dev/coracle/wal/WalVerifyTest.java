@@ -10,6 +10,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.HardState;
+import dev.coracle.wal.internal.SegmentName;
+import dev.coracle.wal.internal.SnapshotFiles;
+import dev.coracle.wal.internal.tools.WalVerdict;
+import dev.coracle.wal.internal.tools.WalVerify;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -99,8 +103,7 @@ final class WalVerifyTest {
 
     @Test
     void aDamagedSnapshotLeavesTheLogUsableWithTheOneBefore() throws IOException {
-        Path newest =
-                log.snap.resolve(FileSnapshotStore.fileName(snapshot(30, 2).id()));
+        Path newest = log.snap.resolve(SnapshotFiles.fileName(snapshot(30, 2).id()));
         flip(newest, 8);
 
         WalVerify.Report report = verify(root);

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.coracle.ClusterClient;
 import dev.coracle.StopCheck;
+import dev.coracle.commands.internal.DurationConverter;
 import dev.coracle.node.text.TerminalText;
 import java.io.PrintWriter;
 import java.time.Duration;

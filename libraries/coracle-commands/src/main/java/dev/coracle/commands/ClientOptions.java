@@ -2,6 +2,7 @@ package dev.coracle.commands;
 
 import dev.coracle.ClusterClient;
 import dev.coracle.HostClient;
+import dev.coracle.commands.internal.TlsOptions;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,8 @@
 package dev.coracle.commands;
 
 import dev.coracle.Inspector;
+import dev.coracle.commands.internal.OptionsFromEnvironment;
+import dev.coracle.commands.internal.TlsOptions;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;

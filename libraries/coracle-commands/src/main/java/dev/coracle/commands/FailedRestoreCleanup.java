@@ -1,9 +1,9 @@
 package dev.coracle.commands;
 
-import dev.coracle.node.Directories;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import dev.coracle.node.FileDisk;
+import dev.coracle.node.storage.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;

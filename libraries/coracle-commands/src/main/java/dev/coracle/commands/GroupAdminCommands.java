@@ -2,6 +2,8 @@ package dev.coracle.commands;
 
 import dev.coracle.ClusterClient;
 import dev.coracle.HostClient;
+import dev.coracle.commands.internal.DurationConverter;
+import dev.coracle.commands.internal.OptionsFromEnvironment;
 import dev.coracle.node.text.Phrase;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -12,6 +12,8 @@ import dev.coracle.MemberChanges;
 import dev.coracle.MemberReport;
 import dev.coracle.PlacementStatus;
 import dev.coracle.SnapshotTransfer;
+import dev.coracle.commands.internal.DurationConverter;
+import dev.coracle.commands.internal.OptionsFromEnvironment;
 import dev.coracle.node.text.TerminalText;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -2,6 +2,7 @@ package dev.coracle.commands;
 
 import dev.coracle.ClusterClient;
 import dev.coracle.Verification;
+import dev.coracle.commands.internal.DurationConverter;
 import dev.coracle.node.text.TerminalText;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -1,7 +1,7 @@
 package dev.coracle.rocksdb;
 
 import dev.coracle.node.LogStore.Recovered;
-import dev.coracle.node.TermIndex;
+import dev.coracle.node.storage.TermIndex;
 import dev.coracle.raft.HardState;
 import org.jspecify.annotations.Nullable;
 

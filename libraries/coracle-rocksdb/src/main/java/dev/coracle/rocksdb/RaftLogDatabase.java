@@ -1,9 +1,9 @@
 package dev.coracle.rocksdb;
 
-import dev.coracle.node.Directories;
 import dev.coracle.node.Disk;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.storage.Directories;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

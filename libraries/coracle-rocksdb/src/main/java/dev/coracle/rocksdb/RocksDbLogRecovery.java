@@ -1,12 +1,12 @@
 package dev.coracle.rocksdb;
 
-import dev.coracle.codec.Codec;
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.EtcdCodec;
+import dev.coracle.codec.internal.Codec;
+import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.node.LogStore.Recovered;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
-import dev.coracle.node.TermIndex;
+import dev.coracle.node.storage.TermIndex;
 import dev.coracle.raft.EntryId;
 import dev.coracle.raft.HardState;
 import dev.coracle.raft.SnapshotMetadata;

@@ -1,7 +1,7 @@
 package dev.coracle.rocksdb;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.EtcdCodec;
+import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.node.Agent;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
@@ -9,7 +9,7 @@ import dev.coracle.node.FileDisk;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
-import dev.coracle.node.TermIndex;
+import dev.coracle.node.storage.TermIndex;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Entry;

@@ -1,6 +1,6 @@
 package dev.coracle.rocksdb;
 
-import dev.coracle.node.Directories;
+import dev.coracle.node.storage.Directories;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;

@@ -2,9 +2,9 @@ package dev.coracle.rocksdb;
 
 import dev.coracle.contracts.LogStoreContract;
 import dev.coracle.node.LogStore;
-import dev.coracle.node.MemorySnapshotStore;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.storage.MemorySnapshotStore;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;

@@ -2,8 +2,8 @@ package dev.coracle.server;
 
 import dev.coracle.HostClient;
 import dev.coracle.RaftException;
-import dev.coracle.commands.OptionsFromEnvironment;
-import dev.coracle.commands.RaftClientOptions;
+import dev.coracle.commands.internal.OptionsFromEnvironment;
+import dev.coracle.commands.internal.RaftClientOptions;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.EntityReport;
 import dev.coracle.entities.MigrationReport;

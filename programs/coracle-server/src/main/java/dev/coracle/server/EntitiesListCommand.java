@@ -1,6 +1,6 @@
 package dev.coracle.server;
 
-import dev.coracle.commands.OptionsFromEnvironment;
+import dev.coracle.commands.internal.OptionsFromEnvironment;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.Page;
 import dev.coracle.server.internal.entities.EntityPrinter;

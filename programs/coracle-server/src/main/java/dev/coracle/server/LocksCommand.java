@@ -1,7 +1,7 @@
 package dev.coracle.server;
 
-import dev.coracle.commands.OptionsFromEnvironment;
-import dev.coracle.commands.RaftClientOptions;
+import dev.coracle.commands.internal.OptionsFromEnvironment;
+import dev.coracle.commands.internal.RaftClientOptions;
 import dev.coracle.server.internal.store.LockReport;
 import dev.coracle.store.Contender;
 import dev.coracle.store.LockDirectory;

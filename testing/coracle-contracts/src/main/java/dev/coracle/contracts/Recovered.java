@@ -2,7 +2,7 @@ package dev.coracle.contracts;
 
 import dev.coracle.node.LogStore;
 import dev.coracle.node.StorageException;
-import dev.coracle.node.TermIndex;
+import dev.coracle.node.storage.TermIndex;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryId;
 import dev.coracle.raft.HardState;

@@ -2,8 +2,8 @@ package dev.coracle.sim;
 
 import dev.coracle.node.Agent;
 import dev.coracle.node.LogStore;
-import dev.coracle.node.MemoryLogStore;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.storage.MemoryLogStore;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryId;
 import dev.coracle.raft.HardState;

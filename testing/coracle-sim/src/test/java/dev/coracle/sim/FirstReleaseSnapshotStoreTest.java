@@ -1,9 +1,9 @@
 package dev.coracle.sim;
 
 import dev.coracle.contracts.SnapshotStoreContract;
-import dev.coracle.node.MemorySnapshotStore;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.storage.MemorySnapshotStore;
 import dev.coracle.raft.EntryId;
 import dev.coracle.raft.SnapshotMetadata;
 import java.util.List;

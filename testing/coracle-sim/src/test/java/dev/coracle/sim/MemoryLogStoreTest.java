@@ -9,9 +9,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.contracts.LogStoreContract;
 import dev.coracle.node.LogStore;
-import dev.coracle.node.MemoryLogStore;
-import dev.coracle.node.MemorySnapshotStore;
 import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.storage.MemoryLogStore;
+import dev.coracle.node.storage.MemorySnapshotStore;
 import dev.coracle.raft.Check.BrokenInvariantException;
 import dev.coracle.raft.HardState;
 import java.util.List;

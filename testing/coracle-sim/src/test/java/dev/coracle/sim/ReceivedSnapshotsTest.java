@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.codec.EtcdConfChangeCodec;
 import dev.coracle.node.Agent;
-import dev.coracle.node.MemoryLogStore;
-import dev.coracle.node.MemorySnapshotStore;
 import dev.coracle.node.NodeConfig;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StateMachine;
 import dev.coracle.node.Transport;
+import dev.coracle.node.storage.MemoryLogStore;
+import dev.coracle.node.storage.MemorySnapshotStore;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfChange;
 import dev.coracle.raft.ConfChangeType;

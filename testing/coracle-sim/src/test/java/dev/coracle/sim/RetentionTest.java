@@ -3,12 +3,12 @@ package dev.coracle.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.node.LogStore;
-import dev.coracle.node.MemoryLogStore;
-import dev.coracle.node.MemorySnapshotStore;
 import dev.coracle.node.NodeConfig;
 import dev.coracle.node.NodeStatus;
 import dev.coracle.node.StateMachine;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.storage.MemoryLogStore;
+import dev.coracle.node.storage.MemorySnapshotStore;
 import dev.coracle.raft.SnapshotMetadata;
 import java.io.InputStream;
 import java.io.OutputStream;

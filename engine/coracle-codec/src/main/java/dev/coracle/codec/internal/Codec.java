@@ -1,6 +1,7 @@
 package dev.coracle.codec.internal;
 
 import com.google.protobuf.CodedOutputStream;
+import dev.coracle.codec.CodecException;
 import dev.coracle.raft.Check;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -78,7 +79,7 @@ public abstract class Codec<T> {
      * Returns a value's encoded size if it can be computed directly, as a shortcut. Returns -1 if the value must be
      * measured field by field, which is always the case if it has nested messages.
      */
-    int knownSize(T value) {
+    public int knownSize(T value) {
         return -1;
     }
 

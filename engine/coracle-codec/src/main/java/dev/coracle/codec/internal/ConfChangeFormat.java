@@ -1,5 +1,6 @@
 package dev.coracle.codec.internal;
 
+import dev.coracle.codec.CodecException;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfChange;
 import dev.coracle.raft.ConfChangeCodec;
@@ -15,7 +16,7 @@ import java.util.List;
  * The encoding of configuration changes for both etcd and raft-rs. They use the same messages and fields, but differ in
  * which fields are written and in the numbers of the change types.
  */
-final class ConfChangeFormat implements ConfChangeCodec {
+public final class ConfChangeFormat implements ConfChangeCodec {
     private static final ConfChangeTransition[] TRANSITIONS = ConfChangeTransition.values();
 
     private final ConfChangeType[] types;
@@ -28,7 +29,7 @@ final class ConfChangeFormat implements ConfChangeCodec {
      * Creates a codec for configuration changes. The position of a change type in {@code types} is its number on the
      * wire.
      */
-    ConfChangeFormat(String dialect, Presence presence, ConfChangeType... types) {
+    public ConfChangeFormat(String dialect, Presence presence, ConfChangeType... types) {
         this.dialect = dialect;
         this.types = types;
         this.changes = new ChangeCodec(presence);
@@ -36,7 +37,7 @@ final class ConfChangeFormat implements ConfChangeCodec {
         this.changesV2 = new ChangeV2Codec(presence);
     }
 
-    Codec<ConfChangeSingle> singles() {
+    public Codec<ConfChangeSingle> singles() {
         return singles;
     }
 

@@ -1,5 +1,6 @@
 package dev.coracle.codec.internal;
 
+import dev.coracle.codec.EtcdConfChangeCodec;
 import dev.coracle.raft.MessageType;
 
 /**

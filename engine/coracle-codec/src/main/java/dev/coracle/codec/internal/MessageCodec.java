@@ -1,5 +1,6 @@
 package dev.coracle.codec.internal;
 
+import dev.coracle.codec.Dialect;
 import dev.coracle.raft.ConfChangeCodec;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Entry;
@@ -15,6 +16,14 @@ import dev.coracle.raft.SnapshotMetadata;
  * does not use are ignored.
  */
 public interface MessageCodec {
+    /** Returns the codecs of a dialect. */
+    static MessageCodec of(Dialect dialect) {
+        return switch (dialect) {
+            case NATIVE, ETCD -> EtcdCodec.INSTANCE;
+            case RAFT_RS -> RaftRsCodec.INSTANCE;
+        };
+    }
+
     /**
      * Returns the codec for messages between nodes. It throws {@link IllegalArgumentException} for local messages to
      * and from the storage and apply threads, and for message types that the protocol does not support.

@@ -1,5 +1,6 @@
 package dev.coracle.codec.internal;
 
+import dev.coracle.codec.CodecException;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.HardState;

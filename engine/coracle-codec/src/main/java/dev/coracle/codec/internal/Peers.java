@@ -1,6 +1,9 @@
 package dev.coracle.codec.internal;
 
+import dev.coracle.codec.Bincode;
+import dev.coracle.codec.CodecException;
 import java.net.InetSocketAddress;
+import java.util.Collections;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -33,12 +36,12 @@ public record Peers(
 
     /** Creates a member list with an unmodifiable, sorted copy of the map. */
     public Peers {
-        peers = Bincode.ascending(peers);
+        peers = ascending(peers);
     }
 
     /** Creates a member list whose {@code tls} settings are null. */
     public static Peers of(Map<Long, Peer> peers) {
-        return new Peers(Bincode.ascending(peers), null);
+        return new Peers(ascending(peers), null);
     }
 
     /**
@@ -72,5 +75,12 @@ public record Peers(
             peers.put(id, new Peer(address, role, TlsConfig.read(in, "peers.client_tls_config")));
         }
         return new Peers(peers, TlsConfig.read(in, "tls_config"));
+    }
+
+    /** Returns an unmodifiable copy of a map, sorted by unsigned key. */
+    public static <V> NavigableMap<Long, V> ascending(Map<Long, V> map) {
+        NavigableMap<Long, V> copy = new TreeMap<>(Long::compareUnsigned);
+        map.forEach(copy::put);
+        return Collections.unmodifiableNavigableMap(copy);
     }
 }

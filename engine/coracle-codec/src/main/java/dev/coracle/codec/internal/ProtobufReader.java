@@ -3,6 +3,7 @@ package dev.coracle.codec.internal;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
+import dev.coracle.codec.CodecException;
 import dev.coracle.raft.Check;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -208,7 +209,7 @@ public final class ProtobufReader {
         return new CodecException(field, position - start, complaint);
     }
 
-    static String utf8(byte[] bytes, String field, int offset) throws CodecException {
+    public static String utf8(byte[] bytes, String field, int offset) throws CodecException {
         try {
             return StandardCharsets.UTF_8
                     .newDecoder()

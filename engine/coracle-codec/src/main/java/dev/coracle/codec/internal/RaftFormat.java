@@ -1,5 +1,6 @@
 package dev.coracle.codec.internal;
 
+import dev.coracle.codec.CodecException;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfChangeCodec;
 import dev.coracle.raft.ConfState;
@@ -88,7 +89,7 @@ abstract class RaftFormat implements MessageCodec {
          * Returns -1 if the cached size cannot be used, because this format omits a zero or empty field of the entry.
          */
         @Override
-        int knownSize(Entry entry) {
+        public int knownSize(Entry entry) {
             if (presence == Presence.EXPLICIT) {
                 return entry.encodedSize() + (entry.type() == EntryType.NORMAL ? 2 : 0);
             }

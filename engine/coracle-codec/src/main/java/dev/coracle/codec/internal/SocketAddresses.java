@@ -52,7 +52,7 @@ public final class SocketAddresses {
     }
 
     /** Returns the IP address of a resolved or literal host. A host name is rejected rather than looked up. */
-    static InetAddress host(InetSocketAddress address) {
+    public static InetAddress host(InetSocketAddress address) {
         return address.getAddress() == null ? literal(address.getHostString()) : address.getAddress();
     }
 

@@ -1,5 +1,7 @@
 package dev.coracle.codec.internal;
 
+import dev.coracle.codec.Bincode;
+import dev.coracle.codec.CodecException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +19,7 @@ public record TlsConfig(
         @Nullable String caCertPath,
         @Nullable String domainName) {
 
-    static void write(@Nullable TlsConfig tls, Bincode.Writer out) {
+    public static void write(@Nullable TlsConfig tls, Bincode.Writer out) {
         out.bool(tls != null);
         if (tls != null) {
             out.optionalString(tls.certPath)
@@ -27,7 +29,7 @@ public record TlsConfig(
         }
     }
 
-    static @Nullable TlsConfig read(Bincode.Reader in, String field) throws CodecException {
+    public static @Nullable TlsConfig read(Bincode.Reader in, String field) throws CodecException {
         if (!in.bool(field)) {
             return null;
         }

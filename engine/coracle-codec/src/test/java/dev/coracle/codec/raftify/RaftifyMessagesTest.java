@@ -3,9 +3,10 @@ package dev.coracle.codec.raftify;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.coracle.codec.Codec;
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.Hex;
+import dev.coracle.codec.internal.Codec;
+import dev.coracle.codec.internal.RaftifyCodecs;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeType;
@@ -31,35 +32,35 @@ class RaftifyMessagesTest {
 
     @Test
     void messagesHaveTheFieldsOfTheService() throws Exception {
-        bytes(RequestIdArgs.CODEC, REQUEST_ID, "0a 03 61 3a 31");
+        bytes(RaftifyCodecs.REQUEST_ID_ARGS, REQUEST_ID, "0a 03 61 3a 31");
         bytes(
-                RequestIdResponse.CODEC,
+                RaftifyCodecs.REQUEST_ID_RESPONSE,
                 REQUESTED_ID,
                 "08 02 10 ff ff ff ff ff ff ff ff ff 01 1a 03 62 3a 32 20 03 2a 01 00 32 02 c3 a9");
-        bytes(ChangeConfigArgs.CODEC, CHANGE, "0a 03 61 3a 31 0a 00 12 04 08 02 10 04 12 00");
-        bytes(ChangeConfigResponse.CODEC, CHANGED, "08 04 12 03 01 ac 02 1a 01 07 22 02 6e 6f");
-        bytes(ProposeArgs.CODEC, PROPOSE, "0a 02 01 02");
-        bytes(ProposeResponse.CODEC, new ProposeResponse("no"), "0a 02 6e 6f");
-        bytes(GetPeersResponse.CODEC, new GetPeersResponse("{}"), "0a 02 7b 7d");
-        bytes(DebugNodeResponse.CODEC, new DebugNodeResponse("{}"), "0a 02 7b 7d");
-        bytes(Peers.CODEC, PEERS, "0a 07 08 01 12 03 61 3a 31 0a 00");
-        bytes(Empty.CODEC, new Empty(), "");
+        bytes(RaftifyCodecs.CHANGE_CONFIG_ARGS, CHANGE, "0a 03 61 3a 31 0a 00 12 04 08 02 10 04 12 00");
+        bytes(RaftifyCodecs.CHANGE_CONFIG_RESPONSE, CHANGED, "08 04 12 03 01 ac 02 1a 01 07 22 02 6e 6f");
+        bytes(RaftifyCodecs.PROPOSE_ARGS, PROPOSE, "0a 02 01 02");
+        bytes(RaftifyCodecs.PROPOSE_RESPONSE, new ProposeResponse("no"), "0a 02 6e 6f");
+        bytes(RaftifyCodecs.GET_PEERS_RESPONSE, new GetPeersResponse("{}"), "0a 02 7b 7d");
+        bytes(RaftifyCodecs.DEBUG_NODE_RESPONSE, new DebugNodeResponse("{}"), "0a 02 7b 7d");
+        bytes(RaftifyCodecs.PEERS, PEERS, "0a 07 08 01 12 03 61 3a 31 0a 00");
+        bytes(RaftifyCodecs.EMPTY, new Empty(), "");
     }
 
     @Test
     void noBytesAreTheZeroOfEveryMessage() throws Exception {
-        bytes(RequestIdArgs.CODEC, new RequestIdArgs(""), "");
-        bytes(RequestIdResponse.CODEC, new RequestIdResponse(ResultCode.OK, 0, "", 0, Bytes.EMPTY, ""), "");
-        bytes(ChangeConfigArgs.CODEC, new ChangeConfigArgs(List.of(), List.of()), "");
+        bytes(RaftifyCodecs.REQUEST_ID_ARGS, new RequestIdArgs(""), "");
+        bytes(RaftifyCodecs.REQUEST_ID_RESPONSE, new RequestIdResponse(ResultCode.OK, 0, "", 0, Bytes.EMPTY, ""), "");
+        bytes(RaftifyCodecs.CHANGE_CONFIG_ARGS, new ChangeConfigArgs(List.of(), List.of()), "");
         bytes(
-                ChangeConfigResponse.CODEC,
+                RaftifyCodecs.CHANGE_CONFIG_RESPONSE,
                 new ChangeConfigResponse(ChangeConfigResultType.SUCCESS, List.of(), Bytes.EMPTY, ""),
                 "");
-        bytes(ProposeArgs.CODEC, new ProposeArgs(Bytes.EMPTY), "");
-        bytes(ProposeResponse.CODEC, new ProposeResponse(""), "");
-        bytes(GetPeersResponse.CODEC, new GetPeersResponse(""), "");
-        bytes(DebugNodeResponse.CODEC, new DebugNodeResponse(""), "");
-        bytes(Peers.CODEC, new Peers(List.of()), "");
+        bytes(RaftifyCodecs.PROPOSE_ARGS, new ProposeArgs(Bytes.EMPTY), "");
+        bytes(RaftifyCodecs.PROPOSE_RESPONSE, new ProposeResponse(""), "");
+        bytes(RaftifyCodecs.GET_PEERS_RESPONSE, new GetPeersResponse(""), "");
+        bytes(RaftifyCodecs.DEBUG_NODE_RESPONSE, new DebugNodeResponse(""), "");
+        bytes(RaftifyCodecs.PEERS, new Peers(List.of()), "");
     }
 
     @Test
@@ -76,19 +77,24 @@ class RaftifyMessagesTest {
 
     @Test
     void unknownFieldsAreSkippedAndUnknownNumbersRefused() throws Exception {
-        assertThat(Empty.CODEC.decode(Hex.bytes("08 01 12 01 61"))).isEqualTo(new Empty());
-        refused(RequestIdResponse.CODEC, "08 03", "RequestIdResponse.code at byte 2: 3 is not from 0 to 2");
+        assertThat(RaftifyCodecs.EMPTY.decode(Hex.bytes("08 01 12 01 61"))).isEqualTo(new Empty());
+        refused(RaftifyCodecs.REQUEST_ID_RESPONSE, "08 03", "RequestIdResponse.code at byte 2: 3 is not from 0 to 2");
         refused(
-                ChangeConfigResponse.CODEC,
+                RaftifyCodecs.CHANGE_CONFIG_RESPONSE,
                 "08 05",
                 "ChangeConfigResponse.result_type at byte 2: 5 is not from 0 to 4");
-        refused(ChangeConfigArgs.CODEC, "12 02 08 03", "ConfChangeSingle.type at byte 4: 3 is not from 0 to 2");
+        refused(
+                RaftifyCodecs.CHANGE_CONFIG_ARGS,
+                "12 02 08 03",
+                "ConfChangeSingle.type at byte 4: 3 is not from 0 to 2");
     }
 
     @Test
     void textMustBeUtf8ButWhatAnErrorSaysIsShownAnyway() throws Exception {
-        refused(RequestIdArgs.CODEC, "0a 01 ff", "RequestIdArgs.raft_addr at byte 3: 1 bytes are not UTF-8");
-        assertThat(ProposeResponse.CODEC.decode(Hex.bytes("0a 03 6e 6f ff")).error())
+        refused(RaftifyCodecs.REQUEST_ID_ARGS, "0a 01 ff", "RequestIdArgs.raft_addr at byte 3: 1 bytes are not UTF-8");
+        assertThat(RaftifyCodecs.PROPOSE_RESPONSE
+                        .decode(Hex.bytes("0a 03 6e 6f ff"))
+                        .error())
                 .isEqualTo("no\ufffd");
     }
 
@@ -96,7 +102,7 @@ class RaftifyMessagesTest {
     void updatesCannotBeAskedForInRaftRssNumbers() {
         ChangeConfigArgs update =
                 new ChangeConfigArgs(List.of("a:1"), List.of(new ConfChangeSingle(ConfChangeType.UPDATE_NODE, 1)));
-        assertThatThrownBy(() -> ChangeConfigArgs.CODEC.encode(update))
+        assertThatThrownBy(() -> RaftifyCodecs.CHANGE_CONFIG_ARGS.encode(update))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("UPDATE_NODE");
     }
@@ -107,13 +113,17 @@ class RaftifyMessagesTest {
         long seed = new Random().nextLong();
         System.out.println("RaftifyMessagesTest seed " + seed);
         Random random = new Random(seed);
-        damage(RequestIdArgs.CODEC, RequestIdArgs.CODEC.encode(REQUEST_ID));
-        damage(RequestIdResponse.CODEC, RequestIdResponse.CODEC.encode(REQUESTED_ID));
-        damage(ChangeConfigArgs.CODEC, ChangeConfigArgs.CODEC.encode(CHANGE));
-        damage(ChangeConfigResponse.CODEC, ChangeConfigResponse.CODEC.encode(CHANGED));
-        damage(Peers.CODEC, Peers.CODEC.encode(PEERS));
+        damage(RaftifyCodecs.REQUEST_ID_ARGS, RaftifyCodecs.REQUEST_ID_ARGS.encode(REQUEST_ID));
+        damage(RaftifyCodecs.REQUEST_ID_RESPONSE, RaftifyCodecs.REQUEST_ID_RESPONSE.encode(REQUESTED_ID));
+        damage(RaftifyCodecs.CHANGE_CONFIG_ARGS, RaftifyCodecs.CHANGE_CONFIG_ARGS.encode(CHANGE));
+        damage(RaftifyCodecs.CHANGE_CONFIG_RESPONSE, RaftifyCodecs.CHANGE_CONFIG_RESPONSE.encode(CHANGED));
+        damage(RaftifyCodecs.PEERS, RaftifyCodecs.PEERS.encode(PEERS));
         List<Codec<?>> codecs = List.of(
-                RequestIdResponse.CODEC, ChangeConfigArgs.CODEC, ChangeConfigResponse.CODEC, Peers.CODEC, Empty.CODEC);
+                RaftifyCodecs.REQUEST_ID_RESPONSE,
+                RaftifyCodecs.CHANGE_CONFIG_ARGS,
+                RaftifyCodecs.CHANGE_CONFIG_RESPONSE,
+                RaftifyCodecs.PEERS,
+                RaftifyCodecs.EMPTY);
         int refusals = 0;
         for (int round = 0; round < 100_000; round++) {
             byte[] bytes = new byte[random.nextInt(30)];

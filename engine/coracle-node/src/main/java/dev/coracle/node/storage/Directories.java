@@ -1,5 +1,6 @@
 package dev.coracle.node.storage;
 
+import dev.coracle.node.Disk;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileSystemException;

@@ -1,5 +1,8 @@
 package dev.coracle.node.storage;
 
+import dev.coracle.node.Agent;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.NodeConfig;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryId;

@@ -1,5 +1,7 @@
 package dev.coracle.node.storage;
 
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
 import dev.coracle.raft.EntryId;
 import dev.coracle.raft.SnapshotMetadata;
 import java.io.ByteArrayInputStream;

@@ -2,7 +2,10 @@ package dev.coracle.transport.grpc;
 
 import dev.coracle.transport.grpc.internal.calls.RpcClient;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
+import dev.coracle.transport.grpc.internal.endpoint.GrpcTransportConfig;
 import dev.coracle.transport.grpc.internal.port.GroupRequestQuota;
+import dev.coracle.transport.grpc.internal.spi.Admission;
+import dev.coracle.transport.grpc.internal.spi.CallHandler;
 import dev.coracle.transport.grpc.internal.support.ClassLoaderLeakGuard;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import io.grpc.ChannelCredentials;
@@ -35,7 +38,12 @@ public final class GrpcClient implements AutoCloseable {
 
     private final Runnable onClose;
 
-    GrpcClient(RpcClient calls, long from, long clusterId, @Nullable GroupRequestQuota share, Runnable onClose) {
+    /**
+     * Creates the client of a node's transport. Applications call {@link #open(long, ChannelCredentials)}.
+     *
+     * @hidden
+     */
+    public GrpcClient(RpcClient calls, long from, long clusterId, @Nullable GroupRequestQuota share, Runnable onClose) {
         this.calls = calls;
         this.from = from;
         this.share = share;

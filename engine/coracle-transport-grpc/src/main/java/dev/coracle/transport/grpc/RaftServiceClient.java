@@ -1,6 +1,7 @@
 package dev.coracle.transport.grpc;
 
-import dev.coracle.codec.RaftRsCodec;
+import dev.coracle.codec.internal.RaftRsCodec;
+import dev.coracle.codec.internal.RaftifyCodecs;
 import dev.coracle.codec.raftify.ChangeConfigArgs;
 import dev.coracle.codec.raftify.ChangeConfigResponse;
 import dev.coracle.codec.raftify.DebugNodeResponse;
@@ -61,7 +62,7 @@ public final class RaftServiceClient {
                 RaftServiceMethods.SEND_MESSAGE,
                 LazilySerializedPayload.of(RaftRsCodec.INSTANCE.messages(), message),
                 timeout,
-                Empty.CODEC::decode);
+                RaftifyCodecs.EMPTY::decode);
     }
 
     /** Requests the node's list of members, and returns a future for a response that contains it as JSON. */

@@ -6,6 +6,8 @@ import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.contracts.TransportContract;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.Transport;
+import dev.coracle.transport.grpc.internal.endpoint.GrpcTransport;
+import dev.coracle.transport.grpc.internal.endpoint.GrpcTransportConfig;
 import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -6,9 +6,10 @@ import static dev.coracle.contracts.TransportContract.install;
 import static dev.coracle.transport.grpc.GrpcTransportTest.CLUSTER;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.codec.Codec;
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.EtcdCodec;
+import dev.coracle.codec.internal.Codec;
+import dev.coracle.codec.internal.EtcdCodec;
+import dev.coracle.codec.internal.RaftifyCodecs;
 import dev.coracle.codec.raftify.Empty;
 import dev.coracle.codec.raftify.Peer;
 import dev.coracle.codec.raftify.Peers;
@@ -19,7 +20,11 @@ import dev.coracle.contracts.Mutations;
 import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.Message;
+import dev.coracle.transport.grpc.internal.endpoint.GrpcTransport;
 import dev.coracle.transport.grpc.internal.raftify.RaftServiceMethods;
+import dev.coracle.transport.grpc.internal.spi.Handshake;
+import dev.coracle.transport.grpc.internal.spi.RefusalCode;
+import dev.coracle.transport.grpc.internal.spi.Verdict;
 import dev.coracle.transport.grpc.internal.wire.Batch;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
@@ -135,14 +140,14 @@ class HostileStreamsTest {
                 new Call(RaftServiceMethods.SEND_MESSAGE, List.of(MESSAGES.encode(append(2, 1, 10, DATA)))),
                 new Call(
                         RaftServiceMethods.REQUEST_ID.method(),
-                        List.of(RequestIdArgs.CODEC.encode(new RequestIdArgs("127.0.0.1:1")))),
+                        List.of(RaftifyCodecs.REQUEST_ID_ARGS.encode(new RequestIdArgs("127.0.0.1:1")))),
                 new Call(
                         RaftServiceMethods.PROPOSE.method(),
-                        List.of(ProposeArgs.CODEC.encode(new ProposeArgs(Bytes.of(DATA))))),
+                        List.of(RaftifyCodecs.PROPOSE_ARGS.encode(new ProposeArgs(Bytes.of(DATA))))),
                 new Call(
                         RaftServiceMethods.SET_PEERS.method(),
-                        List.of(Peers.CODEC.encode(new Peers(List.of(new Peer(1, "a:1")))))),
-                new Call(RaftServiceMethods.GET_PEERS.method(), List.of(Empty.CODEC.encode(new Empty()))));
+                        List.of(RaftifyCodecs.PEERS.encode(new Peers(List.of(new Peer(1, "a:1")))))),
+                new Call(RaftServiceMethods.GET_PEERS.method(), List.of(RaftifyCodecs.EMPTY.encode(new Empty()))));
     }
 
     @Test

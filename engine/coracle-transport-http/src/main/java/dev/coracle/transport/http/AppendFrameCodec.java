@@ -1,8 +1,8 @@
 package dev.coracle.transport.http;
 
-import dev.coracle.codec.Codec;
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.MessageCodec;
+import dev.coracle.codec.internal.Codec;
+import dev.coracle.codec.internal.MessageCodec;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryId;
 import dev.coracle.raft.Message;

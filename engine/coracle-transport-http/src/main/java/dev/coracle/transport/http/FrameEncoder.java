@@ -1,7 +1,7 @@
 package dev.coracle.transport.http;
 
 import com.google.protobuf.CodedOutputStream;
-import dev.coracle.codec.Codec;
+import dev.coracle.codec.internal.Codec;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.Message;

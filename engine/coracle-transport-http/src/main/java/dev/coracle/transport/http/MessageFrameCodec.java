@@ -1,7 +1,7 @@
 package dev.coracle.transport.http;
 
-import dev.coracle.codec.Codec;
 import dev.coracle.codec.CodecException;
+import dev.coracle.codec.internal.Codec;
 import dev.coracle.raft.Message;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;

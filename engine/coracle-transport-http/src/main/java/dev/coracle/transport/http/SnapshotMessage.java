@@ -3,7 +3,7 @@ package dev.coracle.transport.http;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
-import dev.coracle.codec.Codec;
+import dev.coracle.codec.internal.Codec;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.Message;
 import java.io.ByteArrayOutputStream;

@@ -1,6 +1,6 @@
 package dev.coracle.transport.http;
 
-import dev.coracle.codec.EtcdCodec;
+import dev.coracle.codec.internal.EtcdCodec;
 
 /** The two kinds of stream that connect two nodes in each direction. */
 enum StreamType {

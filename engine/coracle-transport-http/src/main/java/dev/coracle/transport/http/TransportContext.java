@@ -1,7 +1,7 @@
 package dev.coracle.transport.http;
 
-import dev.coracle.codec.Codec;
-import dev.coracle.codec.EtcdCodec;
+import dev.coracle.codec.internal.Codec;
+import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.node.Transport.Inbound;
 import dev.coracle.node.transport.ConnectionLimit;
 import dev.coracle.node.transport.DaemonThreadFactory;

@@ -2,7 +2,7 @@ package dev.coracle.transport.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.codec.EtcdCodec;
+import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.MessageType;
 import dev.coracle.raft.Snapshot;

@@ -1,11 +1,11 @@
 package dev.coracle.transport.http;
 
-import dev.coracle.codec.Codec;
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.EtcdCodec;
-import dev.coracle.codec.Presence;
-import dev.coracle.codec.ProtobufReader;
-import dev.coracle.codec.ProtobufWriter;
+import dev.coracle.codec.internal.Codec;
+import dev.coracle.codec.internal.EtcdCodec;
+import dev.coracle.codec.internal.Presence;
+import dev.coracle.codec.internal.ProtobufReader;
+import dev.coracle.codec.internal.ProtobufWriter;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.Snapshot;

@@ -1,6 +1,6 @@
 package dev.coracle.wal.dump;
 
-import dev.coracle.wal.RecordType;
+import dev.coracle.wal.internal.RecordType;
 import dev.coracle.wal.record.RunningChecksum;
 import java.io.IOException;
 import java.util.List;

@@ -14,7 +14,7 @@ import java.util.StringJoiner;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Implements {@link dev.coracle.wal.WalDump}, which prints a log as etcd's reader returns it. */
+/** Implements {@link dev.coracle.wal.internal.tools.WalDump}, which prints a log as etcd's reader returns it. */
 public final class EtcdWalPrinter {
     /** The result of reading a log as etcd would. */
     public enum Outcome {

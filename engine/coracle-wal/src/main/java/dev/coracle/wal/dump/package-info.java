@@ -1,6 +1,6 @@
 /**
  * Reads logs and snapshots like etcd 3.4.23, with the same results and errors, so that etcd's view can be compared with
- * that of {@link dev.coracle.wal.WalReader}. The entry point is {@link dev.coracle.wal.WalDump}.
+ * that of Coracle's own reader. The entry point is {@link dev.coracle.wal.internal.tools.WalDump}.
  */
 @NullMarked
 package dev.coracle.wal.dump;

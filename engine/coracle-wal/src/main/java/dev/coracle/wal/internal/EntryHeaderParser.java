@@ -1,7 +1,7 @@
 package dev.coracle.wal.internal;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.EtcdCodec;
+import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
 
@@ -9,7 +9,7 @@ import dev.coracle.raft.EntryType;
  * A reusable parser for the type, term and index of an encoded log entry, which avoids copying the entry's data. If the
  * fields are not in the usual order, it falls back to the general decoder.
  */
-final class EntryHeaderParser {
+public final class EntryHeaderParser {
     static final int TYPE_TAG = 1 << 3;
     static final int TERM_TAG = 2 << 3;
     static final int INDEX_TAG = 3 << 3;
@@ -38,7 +38,7 @@ final class EntryHeaderParser {
      *
      * @throws CodecException if the bytes are not a valid entry
      */
-    void read(byte[] source, int from, int to) throws CodecException {
+    public void read(byte[] source, int from, int to) throws CodecException {
         bytes = source;
         at = from;
         end = to;
@@ -51,20 +51,20 @@ final class EntryHeaderParser {
         }
     }
 
-    EntryType type() {
+    public EntryType type() {
         return type;
     }
 
-    long term() {
+    public long term() {
         return term;
     }
 
-    long index() {
+    public long index() {
         return index;
     }
 
     /** Returns true if the entry has at least one byte of data. */
-    boolean hasPayload() {
+    public boolean hasPayload() {
         return hasPayload;
     }
 

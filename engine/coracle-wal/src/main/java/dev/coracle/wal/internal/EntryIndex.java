@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>One thread writes the log and this index, and any thread may read them.
  */
-final class EntryIndex {
+public final class EntryIndex {
     /**
      * The approximate distance in bytes between two log entries whose file positions are remembered. It limits how much
      * of a segment must be scanned to find an entry.
@@ -113,7 +113,7 @@ final class EntryIndex {
      */
     // Comparing segments by identity is safe, because it only selects a fast path.
     @SuppressWarnings("ReferenceEquality")
-    void add(long index, WalSegment where, long offset, int checksum) {
+    public void add(long index, WalSegment where, long offset, int checksum) {
         if (where == segment && index > placeIndex && offset - placeOffset < SPACING_BYTES) {
             lastOffset = offset;
         } else {
@@ -149,13 +149,13 @@ final class EntryIndex {
     }
 
     /** Makes the records up to offset {@code end} of the last segment visible to readers. */
-    void flushed(WalSegment last, long end) {
+    public void flushed(WalSegment last, long end) {
         View now = view;
         view = new View(now.places, now.count, last, end);
     }
 
     /** Removes the positions in all segments before the given one, which are about to be deleted. */
-    void removeBefore(WalSegment first) {
+    public void removeBefore(WalSegment first) {
         View now = view;
         int from = 0;
         while (from < now.count
@@ -173,7 +173,7 @@ final class EntryIndex {
      * Returns whether the entry with the given index may still be stored in a segment file. Returns false if it
      * precedes the first entry that this index knows.
      */
-    boolean reaches(long index) {
+    public boolean reaches(long index) {
         View now = view;
         return now.count > 0 && now.places.indexes[0] <= index;
     }
@@ -182,7 +182,7 @@ final class EntryIndex {
      * Returns the first index of the longest range of entries that ends at {@code high} and occupies at most about
      * {@code bytes} on disk. The result is at least {@code low}, and is {@code high} if no entry fits.
      */
-    long lowestWithin(long low, long high, long bytes) {
+    public long lowestWithin(long low, long high, long bytes) {
         View now = view;
         if (now.count == 0) {
             return high;
@@ -209,7 +209,7 @@ final class EntryIndex {
      * Reads as many entries from [low, high) as fit into {@code maxSize} bytes, but at least one. Returns an empty list
      * if the entries are no longer in the log.
      */
-    List<Entry> read(long low, long high, long maxSize) throws IOException, StorageException {
+    public List<Entry> read(long low, long high, long maxSize) throws IOException, StorageException {
         View now = view;
         int place = floor(now, low);
         Collector collector = new Collector(low, high, maxSize);

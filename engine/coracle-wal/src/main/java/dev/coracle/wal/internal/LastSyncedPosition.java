@@ -15,9 +15,10 @@ import org.jspecify.annotations.Nullable;
  * @param checksum the running checksum at that position, which identifies the log
  * @param closed whether the log was closed cleanly at that position, so that this process wrote nothing after it
  */
-record LastSyncedPosition(SegmentName segment, long offset, long index, long term, int checksum, boolean closed) {
+public record LastSyncedPosition(
+        SegmentName segment, long offset, long index, long term, int checksum, boolean closed) {
     /** The size in bytes of an encoded sync position. */
-    static final int BYTES = 7 * Long.BYTES + 3 * Integer.BYTES;
+    public static final int BYTES = 7 * Long.BYTES + 3 * Integer.BYTES;
 
     /** The magic number at the start of an encoded sync position: "CORSYNC1" in ASCII. */
     private static final long MAGIC = 0x31434e5953524f43L;

@@ -3,7 +3,7 @@ package dev.coracle.wal.internal;
 import dev.coracle.codec.CodecException;
 import dev.coracle.node.LogStore.Recovered;
 import dev.coracle.node.StorageException;
-import dev.coracle.node.TermIndex;
+import dev.coracle.node.storage.TermIndex;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryId;
 import dev.coracle.raft.EntryType;
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * and
  * the previous log continues.
  */
-final class LogReplay {
+public final class LogReplay {
     /** A contiguous range of log entries, with their terms and file positions. */
     private static final class Log {
         /**
@@ -110,13 +110,13 @@ final class LogReplay {
     private final Set<EntryId> abandoned = new HashSet<>();
 
     /** Creates a replay that starts at the segment with the given name. */
-    LogReplay(MultiSegmentReader records, SegmentName first) {
+    public LogReplay(MultiSegmentReader records, SegmentName first) {
         this.records = records;
         this.log = new Log(new EntryId(0, Math.max(first.index() - 1, 0)), false);
     }
 
     /** Reads all records. */
-    void run() throws StorageException {
+    public void run() throws StorageException {
         while (next()) {
             try {
                 switch (records.type()) {
@@ -163,7 +163,7 @@ final class LogReplay {
      * @param damaged receives any newer snapshots that were skipped because they are damaged
      * @throws StorageException if there is no usable snapshot
      */
-    Recovered recover(FileSnapshotStore files, List<EntryId> damaged) throws StorageException {
+    public Recovered recover(SnapshotFiles files, List<EntryId> damaged) throws StorageException {
         List<EntryId> candidates = new ArrayList<>(snapshots);
         candidates.sort(Comparator.comparingLong(EntryId::index)
                 .thenComparingLong(EntryId::term)
@@ -200,7 +200,7 @@ final class LogReplay {
      * another record for the older snapshot that recovery has used instead. Without that record, a later recovery could
      * treat new entries as following the uncommitted snapshot.
      */
-    boolean endsInterrupted() {
+    public boolean endsInterrupted() {
         return endsInterrupted;
     }
 
@@ -208,7 +208,7 @@ final class LogReplay {
      * Returns the terms of the log's entries as a list of entry IDs. The list starts at the first index whose term is
      * known.
      */
-    List<EntryId> knownTerms() {
+    public List<EntryId> knownTerms() {
         long base = log.baseIndex();
         if (base == 0 || log.afterSnapshot) {
             return log.terms.toList();
@@ -219,21 +219,21 @@ final class LogReplay {
     }
 
     /** Returns the index of the entries' file positions. */
-    EntryIndex places() {
+    public EntryIndex places() {
         return log.places;
     }
 
-    long lastIndex() {
+    public long lastIndex() {
         return log.lastIndex();
     }
 
     /** Returns the term of the last entry, or 0 if it is unknown. */
-    long lastTerm() {
+    public long lastTerm() {
         return log.term(log.lastIndex());
     }
 
     /** Returns the last hard state, or the empty one if there is none. */
-    HardState state() {
+    public HardState state() {
         return state;
     }
 

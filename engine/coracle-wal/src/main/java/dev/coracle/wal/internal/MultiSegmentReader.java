@@ -4,6 +4,7 @@ import dev.coracle.codec.CodecException;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.Entry;
+import dev.coracle.wal.TornTail;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HexFormat;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * records after the damage do not prove corruption. A commit index in those records still shows which entries must have
  * been durable; see {@link #provenIndex}.
  */
-final class MultiSegmentReader {
+public final class MultiSegmentReader {
     /** The number of records in a segment header: a checksum record and a metadata record. */
     private static final int HEAD_RECORDS = 2;
 
@@ -73,7 +74,7 @@ final class MultiSegmentReader {
      *
      * @param mark the recorded position of the log's last sync, or null if none is known
      */
-    MultiSegmentReader(List<WalSegment> segments, int maxBatchBytes, @Nullable LastSyncedPosition mark) {
+    public MultiSegmentReader(List<WalSegment> segments, int maxBatchBytes, @Nullable LastSyncedPosition mark) {
         this.segments = segments;
         this.segment = segments.get(0);
         this.maxBatchBytes = maxBatchBytes;
@@ -92,7 +93,7 @@ final class MultiSegmentReader {
     }
 
     /** Advances to the next record, and returns false at the end of the log. */
-    boolean next() throws StorageException {
+    public boolean next() throws StorageException {
         try {
             if (opened == 0) {
                 openNext(0);
@@ -122,38 +123,38 @@ final class MultiSegmentReader {
         }
     }
 
-    WalSegment segment() {
+    public WalSegment segment() {
         return segment;
     }
 
-    RecordType type() {
+    public RecordType type() {
         return Objects.requireNonNull(type, "read nothing yet");
     }
 
-    long offset() {
+    public long offset() {
         return reader().offset();
     }
 
     /** Returns a copy of the current record's data, or null if it has none. */
     @Nullable
-    Bytes data() {
+    public Bytes data() {
         return reader().data();
     }
 
     /** Returns a copy of the current record's data, and reports corruption if it has none. */
-    byte[] requireData() throws StorageException {
+    public byte[] requireData() throws StorageException {
         requireHasData();
         return Objects.requireNonNull(reader().data()).array();
     }
 
     /** Returns the header of the entry in the current record. The object is reused by the next call. */
-    EntryHeaderParser entryHead() throws StorageException, CodecException {
+    public EntryHeaderParser entryHead() throws StorageException, CodecException {
         requireHasData();
         return reader().entryHead();
     }
 
     /** Decodes the entry in the current record. */
-    Entry entry() throws StorageException, CodecException {
+    public Entry entry() throws StorageException, CodecException {
         requireHasData();
         return reader().entry();
     }
@@ -164,23 +165,19 @@ final class MultiSegmentReader {
         }
     }
 
-    WalRecord record() {
-        return new WalRecord(segment.path(), offset(), type(), reader().checksum(), data());
-    }
-
     /** Returns the metadata from the segment headers. */
     @Nullable
-    Bytes metadata() {
+    public Bytes metadata() {
         return metadata;
     }
 
     /** Returns the offset at which the last record ends. Valid after all records have been read. */
-    long end() {
+    public long end() {
         return reader().end();
     }
 
     /** Returns the running checksum of all data read so far. */
-    int checksum() {
+    public int checksum() {
         return reader == null ? 0 : reader.running();
     }
 
@@ -188,7 +185,7 @@ final class MultiSegmentReader {
      * Returns the torn tail after the last record, or null if there is none. Valid after all records have been read.
      */
     @Nullable
-    TornTail tornTail() {
+    public TornTail tornTail() {
         return tornTail;
     }
 
@@ -198,7 +195,7 @@ final class MultiSegmentReader {
      * all records have been read.
      */
     @Nullable
-    LastSyncedPosition ownMark() {
+    public LastSyncedPosition ownMark() {
         return mark != null && markFound == MarkFound.YES && !(mark.closed() && goesOnBehind(mark)) ? mark : null;
     }
 
@@ -214,7 +211,7 @@ final class MultiSegmentReader {
     }
 
     /** Creates an exception that reports the current record as corrupt. */
-    StorageException corrupt(String expected, String found) {
+    public StorageException corrupt(String expected, String found) {
         return StorageExceptionFactory.corrupt(segment.path(), offset(), expected, found);
     }
 
@@ -381,7 +378,7 @@ final class MultiSegmentReader {
         return 0;
     }
 
-    static String text(@Nullable Bytes bytes) {
+    public static String text(@Nullable Bytes bytes) {
         return bytes == null ? "none" : HexFormat.of().formatHex(bytes.array());
     }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * the gap. The checksum is computed from the source arrays rather than from the copy, because reading bytes that were
  * just written can stall the CPU.
  */
-final class RecordWriter {
+public final class RecordWriter {
     /**
      * The bit position of the padding length in the 64-bit length field that starts each record. The padding length
      * takes three bits, and the field's sign bit is set if the record is padded.
@@ -32,10 +32,10 @@ final class RecordWriter {
     private static final int HEAD_BYTES = 64;
 
     /** An upper bound on a record's size excluding its data: length, type, checksum, data length and padding. */
-    static final int OVERHEAD_BYTES = 32;
+    public static final int OVERHEAD_BYTES = 32;
 
     /** An upper bound on the size of an entry's record, excluding the entry's data and context. */
-    static final int ENTRY_OVERHEAD_BYTES = OVERHEAD_BYTES + HEAD_BYTES;
+    public static final int ENTRY_OVERHEAD_BYTES = OVERHEAD_BYTES + HEAD_BYTES;
 
     private static final int CHUNK_BYTES = 8 << 10;
     private static final int FIRST_CAPACITY = 64 << 10;
@@ -98,7 +98,7 @@ final class RecordWriter {
     /**
      * Creates a writer that starts at {@code offset} in {@code file}, given the running checksum of the data before it.
      */
-    RecordWriter(DiskFile file, long offset, int checksum) {
+    public RecordWriter(DiskFile file, long offset, int checksum) {
         this.file = file;
         this.position = offset;
         this.checksum.start(checksum);
@@ -108,7 +108,7 @@ final class RecordWriter {
      * Allows writes to be padded with zeros to a page boundary, up to offset {@code end}. The file must already contain
      * zeros there.
      */
-    void fillPagesUpTo(long end) {
+    public void fillPagesUpTo(long end) {
         zerosEnd = end;
     }
 
@@ -116,7 +116,7 @@ final class RecordWriter {
      * Switches to an offset in another file, given the running checksum at that point. All records must have been
      * flushed.
      */
-    void moveTo(DiskFile next, long offset, int checksumSoFar) {
+    public void moveTo(DiskFile next, long offset, int checksumSoFar) {
         int waiting = buffer.position() + length;
         Check.that(waiting == 0, "%d bytes were not flushed", waiting);
         file = next;
@@ -126,37 +126,37 @@ final class RecordWriter {
     }
 
     /** Returns the file offset of the next record. */
-    long offset() {
+    public long offset() {
         return position + length;
     }
 
     /** Returns the offset up to which records have been written to the file. */
-    long flushedOffset() {
+    public long flushedOffset() {
         return position - buffer.position();
     }
 
     /** Rounds a position up to the end of its page. */
-    static long pageEnd(long position) {
+    public static long pageEnd(long position) {
         return position + PAGE_BYTES - 1 & -PAGE_BYTES;
     }
 
     /** Returns the number of records that this writer has written. */
-    long records() {
+    public long records() {
         return records;
     }
 
     /** Returns the running checksum of all data written so far. */
-    int checksum() {
+    public int checksum() {
         return checksum.value();
     }
 
     /** Returns an upper bound on the size of an entry's record. */
-    static long maxRecordBytes(Entry entry) {
+    public static long maxRecordBytes(Entry entry) {
         byte @Nullable [] context = entry.context();
         return (long) ENTRY_OVERHEAD_BYTES + entry.payloadSize() + (context == null ? 0 : context.length);
     }
 
-    void writeEntry(Entry entry) throws IOException {
+    public void writeEntry(Entry entry) throws IOException {
         // The log always writes the two-byte type field, but encodedSize() omits it for the type NORMAL, whose value is
         // 0.
         int size = entry.encodedSize() + (entry.type() == EntryType.NORMAL ? 2 : 0);
@@ -182,7 +182,7 @@ final class RecordWriter {
         finishEntry(at, size);
     }
 
-    void write(RecordType type, byte @Nullable [] data) throws IOException {
+    public void write(RecordType type, byte @Nullable [] data) throws IOException {
         reserve(OVERHEAD_BYTES);
         if (data == null) {
             putZeros(putRecordHead(type, -1));
@@ -195,12 +195,12 @@ final class RecordWriter {
     }
 
     /** Writes the checksum record that starts a segment. */
-    void writeChecksum() throws IOException {
+    public void writeChecksum() throws IOException {
         write(RecordType.CHECKSUM, null);
     }
 
     /** Writes all buffered records to the file, without syncing. */
-    void flush() throws IOException {
+    public void flush() throws IOException {
         spill();
         if (buffer.position() > 0) {
             int bytes = buffer.position();

@@ -11,21 +11,21 @@ import java.util.Comparator;
 import java.util.List;
 
 /** Lists, opens and cleans up the files in a log's directory. */
-final class SegmentDirectory {
+public final class SegmentDirectory {
     /** The suffix of temporary files, which are not needed after a crash. etcd ignores them too. */
-    static final String TEMPORARY_SUFFIX = ".tmp";
+    public static final String TEMPORARY_SUFFIX = ".tmp";
 
     /**
      * The temporary name of a segment that is created on demand. Preallocated segments have numeric temporary names.
      */
-    static final String UNPREPARED = "new" + TEMPORARY_SUFFIX;
+    public static final String UNPREPARED = "new" + TEMPORARY_SUFFIX;
 
     private static final byte[] ZEROS = new byte[64 << 10];
 
     private SegmentDirectory() {}
 
     /** Returns the names of the segments, sorted by sequence number. Other files are ignored. */
-    static List<SegmentName> names(Disk disk, Path directory) throws IOException {
+    public static List<SegmentName> names(Disk disk, Path directory) throws IOException {
         List<SegmentName> names = new ArrayList<>();
         for (String file : disk.list(directory)) {
             SegmentName name = SegmentName.parse(file);
@@ -38,12 +38,12 @@ final class SegmentDirectory {
     }
 
     /** Opens the given segments for reading. */
-    static List<WalSegment> open(Disk disk, Path directory, List<SegmentName> names) throws StorageException {
+    public static List<WalSegment> open(Disk disk, Path directory, List<SegmentName> names) throws StorageException {
         return open(disk, directory, names, Disk.Mode.READ);
     }
 
     /** Opens and locks the given segments for writing. */
-    static List<WalSegment> lock(Disk disk, Path directory, List<SegmentName> names) throws StorageException {
+    public static List<WalSegment> lock(Disk disk, Path directory, List<SegmentName> names) throws StorageException {
         return open(disk, directory, names, Disk.Mode.WRITE);
     }
 
@@ -74,14 +74,14 @@ final class SegmentDirectory {
     }
 
     /** Closes the given segments, ignoring errors. */
-    static void closeAll(Iterable<WalSegment> segments) {
+    public static void closeAll(Iterable<WalSegment> segments) {
         for (WalSegment segment : segments) {
             close(segment.file());
         }
     }
 
     /** Closes a file that is no longer needed, ignoring errors. */
-    static void close(DiskFile file) {
+    public static void close(DiskFile file) {
         try {
             file.close();
         } catch (IOException e) {
@@ -90,7 +90,7 @@ final class SegmentDirectory {
     }
 
     /** Deletes the temporary files that a crash left behind. The caller must hold the log's lock. */
-    static void deleteTemporaries(Disk disk, Path directory) throws IOException {
+    public static void deleteTemporaries(Disk disk, Path directory) throws IOException {
         for (String name : disk.list(directory)) {
             if (name.endsWith(TEMPORARY_SUFFIX)) {
                 disk.delete(directory.resolve(name));
@@ -99,12 +99,13 @@ final class SegmentDirectory {
     }
 
     /** Returns a path's parent directory, or the path itself if it is a root. */
-    static Path parentOf(Path path) {
+    public static Path parentOf(Path path) {
         Path parent = path.toAbsolutePath().getParent();
         return parent == null ? path.toAbsolutePath() : parent;
     }
 
-    static void requireSpace(Disk disk, Path directory, long bytes, String what) throws IOException, StorageException {
+    public static void requireSpace(Disk disk, Path directory, long bytes, String what)
+            throws IOException, StorageException {
         long usable = disk.usableSpace(directory);
         if (usable < bytes) {
             throw new StorageException("the disk of " + directory + " has no space for " + what + ": " + usable
@@ -112,7 +113,7 @@ final class SegmentDirectory {
         }
     }
 
-    static void fillWithZeros(DiskFile file, long from, long to) throws IOException {
+    public static void fillWithZeros(DiskFile file, long from, long to) throws IOException {
         ByteBuffer zeros = ByteBuffer.wrap(ZEROS);
         for (long position = from; position < to; position += zeros.limit()) {
             file.write(zeros.clear().limit((int) Math.min(zeros.capacity(), to - position)), position);

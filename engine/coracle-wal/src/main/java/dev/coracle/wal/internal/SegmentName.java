@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param sequence the segment's number; segments are numbered consecutively from 0
  * @param index the next expected log index when the segment was started
  */
-record SegmentName(long sequence, long index) {
-    static final SegmentName FIRST = new SegmentName(0, 0);
+public record SegmentName(long sequence, long index) {
+    public static final SegmentName FIRST = new SegmentName(0, 0);
 
     /** The file name extension of segments. */
     static final String SUFFIX = ".wal";
@@ -21,7 +21,7 @@ record SegmentName(long sequence, long index) {
     private static final Pattern PATTERN = Pattern.compile("([0-9a-f]{16})-([0-9a-f]{16})\\.wal");
 
     /** Parses a segment's file name, or returns null if the file is not a segment. */
-    static @Nullable SegmentName parse(String fileName) {
+    public static @Nullable SegmentName parse(String fileName) {
         Matcher matcher = PATTERN.matcher(fileName);
         return matcher.matches()
                 ? new SegmentName(
@@ -29,7 +29,7 @@ record SegmentName(long sequence, long index) {
                 : null;
     }
 
-    String fileName() {
+    public String fileName() {
         return String.format(Locale.ROOT, "%016x-%016x%s", sequence, index, SUFFIX);
     }
 }

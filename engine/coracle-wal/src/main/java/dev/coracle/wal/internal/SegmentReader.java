@@ -1,7 +1,7 @@
 package dev.coracle.wal.internal;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.EtcdCodec;
+import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.node.DiskFile;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.Check;
@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  * Reads the records of one segment file in order, and verifies their chained checksums. It reports a damaged record,
  * but leaves it to the caller to decide whether that is a torn write or corruption.
  */
-final class SegmentReader {
+public final class SegmentReader {
     /** The result of trying to read the next record. */
-    enum Outcome {
+    public enum Outcome {
         /** A valid record was read, and is available through the accessors. */
         RECORD,
         /** There are no more records: the next length is zero, or the file ends. */
@@ -34,7 +34,7 @@ final class SegmentReader {
     /** Accesses a byte array as little-endian 64-bit values. */
     static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
-    static final int LENGTH_BYTES = Long.BYTES;
+    public static final int LENGTH_BYTES = Long.BYTES;
     private static final long LENGTH_MASK = (1L << 56) - 1;
     private static final int PADDING_SHIFT = 56;
     private static final int PADDING_MASK = 7;
@@ -80,7 +80,7 @@ final class SegmentReader {
     private int dataLength;
 
     /** Creates a reader at the start of a segment, given the running checksum at that point. */
-    SegmentReader(DiskFile file, int checksum) throws IOException {
+    public SegmentReader(DiskFile file, int checksum) throws IOException {
         this(file, 0, checksum);
     }
 
@@ -88,7 +88,7 @@ final class SegmentReader {
      * Creates a reader that starts at the record at {@code offset}. {@code checksum} is the running checksum of all
      * earlier data.
      */
-    SegmentReader(DiskFile file, long offset, int checksum) throws IOException {
+    public SegmentReader(DiskFile file, long offset, int checksum) throws IOException {
         this.file = file;
         this.size = file.size();
         this.window = new byte[(int) Math.min(WINDOW_BYTES, size)];
@@ -97,7 +97,7 @@ final class SegmentReader {
     }
 
     /** Advances to the next record. If there is no valid record, the position does not change. */
-    Outcome next() throws IOException {
+    public Outcome next() throws IOException {
         if (next == size) {
             damage = "the file ends";
             return Outcome.END;
@@ -144,18 +144,18 @@ final class SegmentReader {
     }
 
     /** Returns the current record's type number. */
-    long type() {
+    public long type() {
         return type;
     }
 
     /** Returns the checksum stored in the current record. */
-    int checksum() {
+    public int checksum() {
         return checksum;
     }
 
     /** Returns a copy of the current record's data, or null if it has none. */
     @Nullable
-    Bytes data() {
+    public Bytes data() {
         return dataLength < 0 ? null : Bytes.of(Arrays.copyOfRange(window, dataAt, dataAt + dataLength));
     }
 
@@ -179,7 +179,7 @@ final class SegmentReader {
     }
 
     /** Returns the offset at which the last valid record ends. */
-    long end() {
+    public long end() {
         return next;
     }
 

@@ -1,6 +1,6 @@
 package dev.coracle.wal.internal;
 
-import dev.coracle.codec.EtcdCodec;
+import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.wal.record.RunningChecksum;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>etcd rejects a file whose checksum is 0. If the checksum would be 0, padding is moved from the data length to the
  * metadata length, which changes the checksum but not the header's size.
  */
-final class SnapshotFileHeader {
+public final class SnapshotFileHeader {
     static final int CHECKSUM_TAG = 1 << 3;
     static final int SNAPSHOT_TAG = 2 << 3 | 2;
     static final int DATA_TAG = 1 << 3 | 2;
@@ -43,7 +43,7 @@ final class SnapshotFileHeader {
     private final byte[] bytes;
 
     /** Creates the header for snapshot data with the given checksum and length. */
-    SnapshotFileHeader(SnapshotMetadata metadata, int dataChecksum, long dataLength) {
+    public SnapshotFileHeader(SnapshotMetadata metadata, int dataChecksum, long dataLength) {
         byte[] encoded = EtcdCodec.INSTANCE.snapshotMetadata().encode(metadata);
         RunningChecksum head = new RunningChecksum();
         for (int metadataLengthBytes = CHECKSUM_BYTES; metadataLengthBytes < LENGTH_BYTES; metadataLengthBytes++) {
@@ -64,12 +64,12 @@ final class SnapshotFileHeader {
         throw Check.fail("every way to write the head of %d bytes of data has checksum 0", dataLength);
     }
 
-    byte[] bytes() {
+    public byte[] bytes() {
         return bytes;
     }
 
     /** Returns the header size for a snapshot with the given metadata. */
-    static long size(SnapshotMetadata metadata) {
+    public static long size(SnapshotMetadata metadata) {
         return OUTER_BYTES
                 + 2L
                 + LENGTHS_BYTES
@@ -80,7 +80,7 @@ final class SnapshotFileHeader {
      * Returns the contents of a snapshot file exactly as etcd would write it. Returns null if its checksum would be 0,
      * because etcd rejects such a file.
      */
-    static byte @Nullable [] canonical(byte[] snapshot) {
+    public static byte @Nullable [] canonical(byte[] snapshot) {
         RunningChecksum checksum = new RunningChecksum();
         checksum.update(snapshot, 0, snapshot.length);
         if (checksum.value() == 0) {

@@ -1,7 +1,7 @@
 package dev.coracle.wal.internal;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.EtcdCodec;
+import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.node.DiskFile;
 import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.wal.record.RunningChecksum;
@@ -12,12 +12,12 @@ import java.nio.ByteBuffer;
  * Verifies a snapshot file in one pass with a small buffer. It accepts any valid protobuf encoding, including reordered
  * fields, padded varints and unknown fields.
  */
-final class SnapshotFileReader {
+public final class SnapshotFileReader {
     /** Thrown if the file is corrupt or is not a snapshot. */
-    static final class DamagedException extends IOException {
+    public static final class DamagedException extends IOException {
         private static final long serialVersionUID = 1L;
 
-        DamagedException(String message) {
+        public DamagedException(String message) {
             super(message);
         }
     }
@@ -53,30 +53,30 @@ final class SnapshotFileReader {
     private final RunningChecksum dataChecksum = new RunningChecksum();
     private boolean inData;
 
-    SnapshotFileReader(DiskFile file) throws IOException {
+    public SnapshotFileReader(DiskFile file) throws IOException {
         this.file = file;
         this.size = file.size();
     }
 
-    SnapshotMetadata metadata() {
+    public SnapshotMetadata metadata() {
         return metadata;
     }
 
-    long dataOffset() {
+    public long dataOffset() {
         return dataOffset;
     }
 
-    long dataSize() {
+    public long dataSize() {
         return dataSize;
     }
 
     /** Returns the checksum of the snapshot's data, excluding the metadata. */
-    int dataChecksum() {
+    public int dataChecksum() {
         return dataChecksum.value();
     }
 
     /** Reads the whole file, and throws {@link DamagedException} if it is corrupt. */
-    void verify() throws IOException {
+    public void verify() throws IOException {
         long stated = 0;
         long actual = 0;
         boolean found = false;

@@ -1,11 +1,11 @@
 package dev.coracle.wal.internal;
 
-import dev.coracle.codec.Codec;
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.EtcdCodec;
-import dev.coracle.codec.Presence;
-import dev.coracle.codec.ProtobufReader;
-import dev.coracle.codec.ProtobufWriter;
+import dev.coracle.codec.internal.Codec;
+import dev.coracle.codec.internal.EtcdCodec;
+import dev.coracle.codec.internal.Presence;
+import dev.coracle.codec.internal.ProtobufReader;
+import dev.coracle.codec.internal.ProtobufWriter;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.SnapshotMetadata;
 import java.io.IOException;
@@ -15,8 +15,8 @@ import java.io.IOException;
  * The record contains the snapshot's index, term and cluster configuration. The configuration is absent in the initial
  * snapshot record of a new log, and in all records written by etcd 3.4.
  */
-final class SnapshotRecordCodec extends Codec<SnapshotMetadata> {
-    static final SnapshotRecordCodec INSTANCE = new SnapshotRecordCodec();
+public final class SnapshotRecordCodec extends Codec<SnapshotMetadata> {
+    public static final SnapshotRecordCodec INSTANCE = new SnapshotRecordCodec();
 
     private SnapshotRecordCodec() {
         super(Presence.EXPLICIT);

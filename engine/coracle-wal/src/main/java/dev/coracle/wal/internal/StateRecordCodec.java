@@ -1,10 +1,10 @@
 package dev.coracle.wal.internal;
 
-import dev.coracle.codec.Codec;
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.Presence;
-import dev.coracle.codec.ProtobufReader;
-import dev.coracle.codec.ProtobufWriter;
+import dev.coracle.codec.internal.Codec;
+import dev.coracle.codec.internal.Presence;
+import dev.coracle.codec.internal.ProtobufReader;
+import dev.coracle.codec.internal.ProtobufWriter;
 import dev.coracle.raft.HardState;
 import java.io.IOException;
 
@@ -13,8 +13,8 @@ import java.io.IOException;
  * a log entry with a corrupt type could be read as a hard state. To detect that, this codec rejects unknown fields and
  * term 0.
  */
-final class StateRecordCodec extends Codec<HardState> {
-    static final StateRecordCodec INSTANCE = new StateRecordCodec();
+public final class StateRecordCodec extends Codec<HardState> {
+    public static final StateRecordCodec INSTANCE = new StateRecordCodec();
 
     private StateRecordCodec() {
         super(Presence.EXPLICIT);

@@ -6,7 +6,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 
 /** Creates storage exceptions whose messages say what is wrong, in which file, and what to do next. */
-final class StorageExceptionFactory {
+public final class StorageExceptionFactory {
     private StorageExceptionFactory() {}
 
     /**
@@ -20,7 +20,7 @@ final class StorageExceptionFactory {
     }
 
     /** Creates the exception for a failed file operation. */
-    static StorageException failed(String what, Path path, IOException cause) {
+    public static StorageException failed(String what, Path path, IOException cause) {
         if (cause instanceof AccessDeniedException denied) {
             return new StorageException(
                     "cannot " + what + " " + path + ": no permission for " + denied.getFile()
@@ -35,7 +35,7 @@ final class StorageExceptionFactory {
     }
 
     /** Creates the exception for a log that was deleted, moved or replaced while it was open. */
-    static StorageException gone(Path file, IOException cause) {
+    public static StorageException gone(Path file, IOException cause) {
         return new StorageException(
                 file + " is gone, or another file has its name: somebody has removed, moved or replaced the log of"
                         + " this running node. It no longer acknowledges writes. If the files were moved, put the same"
@@ -46,7 +46,7 @@ final class StorageExceptionFactory {
     }
 
     /** Creates the exception for a log directory that is already locked, by another process or by this one. */
-    static StorageException inUse(Path directory) {
+    public static StorageException inUse(Path directory) {
         return new StorageException(directory
                 + " is in use by another process, or opened twice by this one: a segment is locked. Stop the other"
                 + " one, or give this node a directory of its own");

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A position is written only after the log has been synced up to it, so an outdated position is still correct.
  * Writes alternate between two disk sectors, so that a torn write leaves the previous position intact.
  */
-final class SyncPositionFile {
+public final class SyncPositionFile {
     private static final String SUFFIX = ".synced";
     private static final int SECTOR_BYTES = 512;
     private static final int SECTORS = 2;
@@ -30,12 +30,12 @@ final class SyncPositionFile {
         this.generation = generation;
     }
 
-    static Path pathOf(Path directory) {
+    public static Path pathOf(Path directory) {
         return directory.resolveSibling(directory.getFileName() + SUFFIX);
     }
 
     /** Returns the last recorded position up to which the log was synced, or null if no valid position is stored. */
-    static @Nullable LastSyncedPosition read(Disk disk, Path directory) throws IOException {
+    public static @Nullable LastSyncedPosition read(Disk disk, Path directory) throws IOException {
         Path path = pathOf(directory);
         if (!disk.exists(path)) {
             return null;
@@ -50,7 +50,7 @@ final class SyncPositionFile {
      * Reads the log's last recorded sync position for a read-only tool, while another process may be writing. Call this
      * before listing the segments, so that the list includes the segment that contains the position.
      */
-    static @Nullable LastSyncedPosition peek(Disk disk, Path directory) throws StorageException {
+    public static @Nullable LastSyncedPosition peek(Disk disk, Path directory) throws StorageException {
         try {
             return read(disk, directory);
         } catch (IOException e) {
@@ -62,7 +62,7 @@ final class SyncPositionFile {
      * Durably deletes the file that records a log's last sync position. Call this before creating a new log in the same
      * directory.
      */
-    static void delete(Disk disk, Path directory) throws IOException {
+    public static void delete(Disk disk, Path directory) throws IOException {
         Path path = pathOf(directory);
         if (disk.exists(path)) {
             disk.delete(path);

@@ -3,6 +3,7 @@ package dev.coracle.wal.internal;
 import dev.coracle.node.Agent;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
+import dev.coracle.wal.WalOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -22,9 +23,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A failure is not fatal and is retried later, because none of this work affects acknowledged data.
  */
-final class WalMaintenanceWorker implements Agent {
+public final class WalMaintenanceWorker implements Agent {
     /** An open, locked file that will become the log's next segment. */
-    record Spare(Path path, DiskFile file) {}
+    public record Spare(Path path, DiskFile file) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(WalMaintenanceWorker.class);
 
@@ -46,7 +47,7 @@ final class WalMaintenanceWorker implements Agent {
      * The interval at which the position of the log's last sync is recorded on disk. It is also recorded after each
      * segment switch.
      */
-    static final long MARK_NANOS = 1_000_000_000;
+    public static final long MARK_NANOS = 1_000_000_000;
 
     /**
      * The number of temporary names for preallocated segment files. Two are needed because the next file is created
@@ -112,7 +113,8 @@ final class WalMaintenanceWorker implements Agent {
     /**
      * Creates the worker for a log that is durable up to the position {@code mark}, and records that position on disk.
      */
-    WalMaintenanceWorker(Disk disk, Path directory, WalOptions options, LastSyncedPosition mark) throws IOException {
+    public WalMaintenanceWorker(Disk disk, Path directory, WalOptions options, LastSyncedPosition mark)
+            throws IOException {
         this.disk = disk;
         this.directory = directory;
         this.options = options;
@@ -137,22 +139,22 @@ final class WalMaintenanceWorker implements Agent {
      * Checks whether the free disk space would still be at least {@code lowSpaceBytes} after the next segment has been
      * preallocated. Any thread may call this.
      */
-    boolean hasSpace() {
+    public boolean hasSpace() {
         long needed = options.lowSpaceBytes() + (ready.get() == null ? options.segmentBytes() - allocated : 0);
         return usableBytes >= needed;
     }
 
-    long usableBytes() {
+    public long usableBytes() {
         return usableBytes;
     }
 
     /** Checks whether the next segment has been prepared. */
-    boolean isReady() {
+    public boolean isReady() {
         return ready.get() != null;
     }
 
     /** Records the position up to which the log is durable. Call this only after the sync has completed. */
-    void noteSync(LastSyncedPosition mark) {
+    public void noteSync(LastSyncedPosition mark) {
         boolean cut = !mark.segment().equals(synced.segment());
         largeSyncs = cut ? largeSyncs : mark.offset() - synced.offset() >= CHUNK_BYTES;
         synced = mark;
@@ -163,14 +165,14 @@ final class WalMaintenanceWorker implements Agent {
 
     /** Hands the prepared segment over to the caller, or returns null if none is ready. */
     @Nullable
-    Spare take() {
+    public Spare take() {
         Spare spare = ready.getAndSet(null);
         wakeUp.run();
         return spare;
     }
 
     /** Schedules a segment for deletion, and takes ownership of its open file. Segments must be passed oldest first. */
-    void delete(WalSegment segment) {
+    public void delete(WalSegment segment) {
         released.add(segment);
         wakeUp.run();
     }
@@ -237,7 +239,7 @@ final class WalMaintenanceWorker implements Agent {
      *
      * @param last the final synced position to record on disk, or null if the log has failed
      */
-    synchronized void close(@Nullable LastSyncedPosition last) {
+    public synchronized void close(@Nullable LastSyncedPosition last) {
         closed = true;
         if (last != null) {
             mark(last);
@@ -395,7 +397,7 @@ final class WalMaintenanceWorker implements Agent {
     }
 
     /** Creates an empty file and locks it. */
-    static Spare create(Disk disk, Path path) throws IOException {
+    public static Spare create(Disk disk, Path path) throws IOException {
         return lock(disk, path, Disk.Mode.CREATE_OR_TRUNCATE);
     }
 

@@ -1,8 +1,8 @@
 package dev.coracle.wal.shared;
 
-import dev.coracle.node.Directories;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
+import dev.coracle.node.storage.Directories;
 import dev.coracle.raft.Entry;
 import java.io.IOException;
 import java.nio.ByteBuffer;

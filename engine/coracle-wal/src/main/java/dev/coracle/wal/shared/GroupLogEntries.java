@@ -1,6 +1,6 @@
 package dev.coracle.wal.shared;
 
-import dev.coracle.node.TermIndex;
+import dev.coracle.node.storage.TermIndex;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryId;
 import java.util.ArrayList;

@@ -1,11 +1,11 @@
 package dev.coracle.wal.shared;
 
 import dev.coracle.node.Agent;
-import dev.coracle.node.Directories;
 import dev.coracle.node.Disk;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.storage.Directories;
 import dev.coracle.raft.EntryId;
 import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.wal.FileSnapshotStore;

@@ -3,8 +3,8 @@ package dev.coracle.wal.shared;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.HardState;
 import dev.coracle.raft.SnapshotMetadata;
-import dev.coracle.wal.WalContents;
-import dev.coracle.wal.WalLocation;
+import dev.coracle.wal.internal.tools.WalContents;
+import dev.coracle.wal.internal.tools.WalLocation;
 import java.io.IOException;
 import java.nio.file.Path;
 

@@ -1,10 +1,10 @@
 package dev.coracle.wal.shared;
 
-import dev.coracle.node.Directories;
 import dev.coracle.node.Disk;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.storage.Directories;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.SnapshotMetadata;

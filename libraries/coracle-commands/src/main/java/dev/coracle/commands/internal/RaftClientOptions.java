@@ -2,6 +2,7 @@ package dev.coracle.commands.internal;
 
 import dev.coracle.HostClient;
 import dev.coracle.RaftClient;
+import dev.coracle.commands.ClusterCommand;
 import io.grpc.ChannelCredentials;
 import java.io.IOException;
 import java.util.List;

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The command-line options for connecting to members that use TLS. The options are named after those of etcdctl. */
-final class TlsOptions {
+public final class TlsOptions {
     @Option(
             names = "--tls-file",
             paramLabel = "FILE",
@@ -45,7 +45,7 @@ final class TlsOptions {
      * @throws IllegalArgumentException if an option requires another one that is missing, or names a file that is
      *     missing or unreadable
      */
-    ChannelCredentials credentials() throws IOException {
+    public ChannelCredentials credentials() throws IOException {
         if (sharedFile != null) {
             if (authorities != null || certificate != null || key != null) {
                 throw new IllegalArgumentException(

@@ -1,7 +1,7 @@
 package dev.coracle.internal.backup;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.EtcdCodec;
+import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.hosts.backup.HostBackupHeader;

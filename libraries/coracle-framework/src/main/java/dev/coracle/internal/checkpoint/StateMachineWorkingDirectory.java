@@ -1,10 +1,10 @@
 package dev.coracle.internal.checkpoint;
 
 import dev.coracle.internal.base.FrameworkLogging;
-import dev.coracle.node.Directories;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.storage.Directories;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;

@@ -20,12 +20,12 @@ import dev.coracle.node.Clock;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.text.Phrase;
 import dev.coracle.raft.RawNode;
-import dev.coracle.transport.grpc.Admission;
-import dev.coracle.transport.grpc.CallHandler;
-import dev.coracle.transport.grpc.Connection;
-import dev.coracle.transport.grpc.Handshake;
-import dev.coracle.transport.grpc.RefusalCode;
-import dev.coracle.transport.grpc.Verdict;
+import dev.coracle.transport.grpc.internal.spi.Admission;
+import dev.coracle.transport.grpc.internal.spi.CallHandler;
+import dev.coracle.transport.grpc.internal.spi.Connection;
+import dev.coracle.transport.grpc.internal.spi.Handshake;
+import dev.coracle.transport.grpc.internal.spi.RefusalCode;
+import dev.coracle.transport.grpc.internal.spi.Verdict;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 

@@ -31,7 +31,7 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
 import dev.coracle.node.host.NodeLeadership;
-import dev.coracle.transport.grpc.CallHandler.Responder;
+import dev.coracle.transport.grpc.internal.spi.CallHandler.Responder;
 import java.util.function.Consumer;
 
 /** Routes each incoming call that concerns a group to the component that handles it. */

@@ -2,8 +2,8 @@ package dev.coracle.internal.raftify;
 
 import dev.coracle.CommandRefusedException;
 import dev.coracle.Member;
-import dev.coracle.codec.InitialRole;
-import dev.coracle.codec.SocketAddresses;
+import dev.coracle.codec.internal.InitialRole;
+import dev.coracle.codec.internal.SocketAddresses;
 import dev.coracle.codec.raftify.ChangeConfigArgs;
 import dev.coracle.codec.raftify.ChangeConfigResponse;
 import dev.coracle.codec.raftify.ChangeConfigResultType;
@@ -43,7 +43,7 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfChangeSingle;
-import dev.coracle.transport.grpc.RaftServiceHandler;
+import dev.coracle.transport.grpc.internal.spi.RaftServiceHandler;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
@@ -229,17 +229,18 @@ public final class RaftifyGrpcRequestHandler<C, R extends @Nullable Object> impl
      * are omitted.
      */
     private Bytes peers() {
-        SortedMap<Long, dev.coracle.codec.Peers.Peer> peers = MemberIds.byId();
+        SortedMap<Long, dev.coracle.codec.internal.Peers.Peer> peers = MemberIds.byId();
         for (Member member : view.members()) {
             try {
                 peers.put(
                         member.id(),
-                        new dev.coracle.codec.Peers.Peer(SocketAddresses.parse(member.address()), role(member), null));
+                        new dev.coracle.codec.internal.Peers.Peer(
+                                SocketAddresses.parse(member.address()), role(member), null));
             } catch (IllegalArgumentException e) {
                 LOG.debug("{} is left out of raftify's answer", member, e);
             }
         }
-        return Bytes.of(dev.coracle.codec.Peers.of(peers).encode());
+        return Bytes.of(dev.coracle.codec.internal.Peers.of(peers).encode());
     }
 
     @Override

@@ -1,8 +1,8 @@
 package dev.coracle.internal.raftify;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.Peers;
-import dev.coracle.codec.SocketAddresses;
+import dev.coracle.codec.internal.Peers;
+import dev.coracle.codec.internal.SocketAddresses;
 import dev.coracle.codec.raftify.ChangeConfigArgs;
 import dev.coracle.codec.raftify.ChangeConfigResponse;
 import dev.coracle.codec.raftify.ChangeConfigResultType;

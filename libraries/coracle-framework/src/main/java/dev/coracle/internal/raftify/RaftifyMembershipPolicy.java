@@ -1,6 +1,6 @@
 package dev.coracle.internal.raftify;
 
-import dev.coracle.codec.SocketAddresses;
+import dev.coracle.codec.internal.SocketAddresses;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.request.LeaderTaskContext;

@@ -2,7 +2,7 @@ package dev.coracle.internal.raftify;
 
 import dev.coracle.Member;
 import dev.coracle.StartException;
-import dev.coracle.codec.SocketAddresses;
+import dev.coracle.codec.internal.SocketAddresses;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.directory.ClusterIdentityFile;

@@ -21,7 +21,7 @@ import dev.coracle.internal.world.Caller;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.RawNode;
-import dev.coracle.transport.grpc.CallHandler.Responder;
+import dev.coracle.transport.grpc.internal.spi.CallHandler.Responder;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

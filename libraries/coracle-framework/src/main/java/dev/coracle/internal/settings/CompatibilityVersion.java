@@ -4,7 +4,7 @@ import dev.coracle.Codec;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.transport.grpc.Handshake;
+import dev.coracle.transport.grpc.internal.spi.Handshake;
 
 /**
  * A version, which describes either the formats that a member can read, or the formats that a command requires every

@@ -4,7 +4,7 @@ import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.node.transport.HostPort;
-import dev.coracle.transport.grpc.Verdict;
+import dev.coracle.transport.grpc.internal.spi.Verdict;
 import io.grpc.ChannelCredentials;
 import io.grpc.ServerCredentials;
 import java.security.cert.CertificateParsingException;

@@ -13,7 +13,7 @@ import dev.coracle.codec.raftify.Peers;
 import dev.coracle.internal.world.Caller;
 import dev.coracle.internal.world.Network;
 import dev.coracle.internal.world.World;
-import dev.coracle.transport.grpc.RaftServiceHandler;
+import dev.coracle.transport.grpc.internal.spi.RaftServiceHandler;
 import io.grpc.ChannelCredentials;
 import java.io.IOException;
 import java.nio.file.Path;

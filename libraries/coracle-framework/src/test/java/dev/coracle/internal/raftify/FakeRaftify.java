@@ -4,19 +4,19 @@ import dev.coracle.Cluster;
 import dev.coracle.Journal;
 import dev.coracle.Member;
 import dev.coracle.codec.Bincode;
-import dev.coracle.codec.Codec;
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.InitialRole;
-import dev.coracle.codec.Peers;
-import dev.coracle.codec.RaftRsCodec;
-import dev.coracle.codec.RaftRsConfChangeCodec;
-import dev.coracle.codec.SocketAddresses;
+import dev.coracle.codec.internal.Codec;
+import dev.coracle.codec.internal.InitialRole;
+import dev.coracle.codec.internal.Peers;
+import dev.coracle.codec.internal.RaftRsCodec;
+import dev.coracle.codec.internal.RaftRsConfChangeCodec;
+import dev.coracle.codec.internal.RaftifyCodecs;
+import dev.coracle.codec.internal.SocketAddresses;
 import dev.coracle.codec.raftify.ChangeConfigArgs;
 import dev.coracle.codec.raftify.ChangeConfigResponse;
 import dev.coracle.codec.raftify.ChangeConfigResultType;
 import dev.coracle.codec.raftify.Empty;
 import dev.coracle.codec.raftify.GetPeersResponse;
-import dev.coracle.codec.raftify.ProposeArgs;
 import dev.coracle.codec.raftify.ProposeResponse;
 import dev.coracle.codec.raftify.RequestIdArgs;
 import dev.coracle.codec.raftify.RequestIdResponse;
@@ -461,15 +461,20 @@ final class FakeRaftify implements AutoCloseable {
 
     private ServerServiceDefinition service() {
         ServerServiceDefinition.Builder service = ServerServiceDefinition.builder("raft_service.RaftService");
-        add(service, "SendMessage", RaftRsCodec.INSTANCE.messages(), Empty.CODEC, (message, call) -> {
+        add(service, "SendMessage", RaftRsCodec.INSTANCE.messages(), RaftifyCodecs.EMPTY, (message, call) -> {
             if (!keepsLeader || !(message instanceof Message.VoteRequest)) {
                 raw.step(message);
             }
             call.answer(new Empty());
         });
-        add(service, "RequestId", RequestIdArgs.CODEC, RequestIdResponse.CODEC, this::requestId);
-        add(service, "ChangeConfig", ChangeConfigArgs.CODEC, ChangeConfigResponse.CODEC, this::changeConfig);
-        add(service, "Propose", ProposeArgs.CODEC, ProposeResponse.CODEC, (args, call) -> {
+        add(service, "RequestId", RaftifyCodecs.REQUEST_ID_ARGS, RaftifyCodecs.REQUEST_ID_RESPONSE, this::requestId);
+        add(
+                service,
+                "ChangeConfig",
+                RaftifyCodecs.CHANGE_CONFIG_ARGS,
+                RaftifyCodecs.CHANGE_CONFIG_RESPONSE,
+                this::changeConfig);
+        add(service, "Propose", RaftifyCodecs.PROPOSE_ARGS, RaftifyCodecs.PROPOSE_RESPONSE, (args, call) -> {
             fault = "Propose was called, which ends a leader of raftify during a transfer";
             if (leads()) {
                 propose(args.msg().array(), entry -> call.answer(new ProposeResponse("")));
@@ -477,7 +482,7 @@ final class FakeRaftify implements AutoCloseable {
                 call.breakOff();
             }
         });
-        add(service, "GetPeers", Empty.CODEC, GetPeersResponse.CODEC, (none, call) -> {
+        add(service, "GetPeers", RaftifyCodecs.EMPTY, RaftifyCodecs.GET_PEERS_RESPONSE, (none, call) -> {
             asked++;
             List<Member> members = new ArrayList<>();
             peers.forEach((peer, where) -> members.add(Member.voter(peer, where)));

@@ -13,8 +13,8 @@ import dev.coracle.StartException;
 import dev.coracle.codec.Bincode;
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.Dialect;
-import dev.coracle.codec.RaftRsConfChangeCodec;
-import dev.coracle.codec.SocketAddresses;
+import dev.coracle.codec.internal.RaftRsConfChangeCodec;
+import dev.coracle.codec.internal.SocketAddresses;
 import dev.coracle.codec.raftify.ChangeConfigArgs;
 import dev.coracle.codec.raftify.ChangeConfigResponse;
 import dev.coracle.codec.raftify.Peer;
@@ -24,8 +24,8 @@ import dev.coracle.codec.raftify.RequestIdArgs;
 import dev.coracle.codec.raftify.RequestIdResponse;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.node.FileDisk;
-import dev.coracle.node.MemorySnapshotStore;
 import dev.coracle.node.Transport;
+import dev.coracle.node.storage.MemorySnapshotStore;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeType;
@@ -35,12 +35,12 @@ import dev.coracle.raft.EntryType;
 import dev.coracle.raft.Message;
 import dev.coracle.testsupport.Await;
 import dev.coracle.transport.grpc.GrpcClient;
-import dev.coracle.transport.grpc.GrpcTransport;
-import dev.coracle.transport.grpc.GrpcTransportConfig;
 import dev.coracle.transport.grpc.RaftServiceClient;
+import dev.coracle.transport.grpc.internal.endpoint.GrpcTransport;
+import dev.coracle.transport.grpc.internal.endpoint.GrpcTransportConfig;
 import dev.coracle.wal.FileSnapshotStore;
-import dev.coracle.wal.WalContents;
-import dev.coracle.wal.WalLocation;
+import dev.coracle.wal.internal.tools.WalContents;
+import dev.coracle.wal.internal.tools.WalLocation;
 import io.grpc.InsecureChannelCredentials;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
@@ -412,7 +412,8 @@ class RaftRsClusterTest {
     }
 
     private static List<Long> voters(Bytes peers) throws CodecException {
-        return List.copyOf(dev.coracle.codec.Peers.decode(peers.array()).peers().keySet());
+        return List.copyOf(
+                dev.coracle.codec.internal.Peers.decode(peers.array()).peers().keySet());
     }
 
     private static ChangeConfigResponse change(RaftServiceClient client, ConfChangeType type, long id, String address) {

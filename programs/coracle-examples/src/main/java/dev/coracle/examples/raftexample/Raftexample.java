@@ -4,7 +4,7 @@ import dev.coracle.node.FileDisk;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Check;
 import dev.coracle.server.Signals;
-import dev.coracle.wal.WalLocation;
+import dev.coracle.wal.internal.tools.WalLocation;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;

@@ -1,6 +1,6 @@
 package dev.coracle.examples.raftexample;
 
-import dev.coracle.commands.DurationConverter;
+import dev.coracle.commands.internal.DurationConverter;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.server.DirectoryConverter;
 import java.nio.file.Path;

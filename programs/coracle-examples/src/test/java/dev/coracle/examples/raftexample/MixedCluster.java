@@ -2,7 +2,7 @@ package dev.coracle.examples.raftexample;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.codec.EtcdCodec;
+import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.raft.Message;
 import dev.coracle.testsupport.Await;
 import java.io.IOException;

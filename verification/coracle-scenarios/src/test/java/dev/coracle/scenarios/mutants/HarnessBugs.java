@@ -98,13 +98,13 @@ final class HarnessBugs {
             new Mutant(
                     "damage below the last known sync is cut as a torn tail",
                     KEPT,
-                    "wal/MultiSegmentReader.java",
+                    "wal/internal/MultiSegmentReader.java",
                     "if (mark == null || markFound != MarkFound.NOT_YET || markedSegment < 0) {",
                     "if (mark != null || markFound != MarkFound.NOT_YET || markedSegment < 0) {"),
             new Mutant(
                     "checksums of the log are not compared",
                     KEPT,
-                    "wal/SegmentReader.java",
+                    "wal/internal/SegmentReader.java",
                     "if (running.value() != checksum) {",
                     "if (running.value() != checksum && dataLength < 0) {"),
             new Mutant(
@@ -216,7 +216,7 @@ final class HarnessBugs {
             new Mutant(
                     "the sums of a snapshot are not compared",
                     SAME,
-                    "wal/SnapshotFileReader.java",
+                    "wal/internal/SnapshotFileReader.java",
                     "if (stated != actual || stated == 0) {",
                     "if (stated == 0) {"),
             new Mutant(

@@ -2,11 +2,11 @@ package dev.coracle.node.internal.storage;
 
 import dev.coracle.node.LogStore;
 import dev.coracle.node.StorageException;
-import dev.coracle.node.TermIndex;
 import dev.coracle.node.internal.base.NodeLogging;
 import dev.coracle.node.internal.base.NodeMemoryQuotas;
 import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.node.internal.work.LogReadTask;
+import dev.coracle.node.storage.TermIndex;
 import dev.coracle.node.transport.ByteBudget;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.Entry;

@@ -2,13 +2,13 @@ package dev.coracle.node.internal.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.node.MemoryLogStore;
-import dev.coracle.node.MemorySnapshotStore;
 import dev.coracle.node.NodeConfig;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StateMachine;
 import dev.coracle.node.Transport;
+import dev.coracle.node.storage.MemoryLogStore;
+import dev.coracle.node.storage.MemorySnapshotStore;
 import dev.coracle.raft.ConfChangeCodec;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;

@@ -1,13 +1,27 @@
 package dev.coracle.wal.internal.tools;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.EtcdCodec;
+import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryId;
 import dev.coracle.raft.HardState;
 import dev.coracle.raft.SnapshotMetadata;
+import dev.coracle.wal.TornTail;
+import dev.coracle.wal.WalOptions;
+import dev.coracle.wal.internal.EntryHeaderParser;
+import dev.coracle.wal.internal.LastSyncedPosition;
+import dev.coracle.wal.internal.LogReplay;
+import dev.coracle.wal.internal.MultiSegmentReader;
+import dev.coracle.wal.internal.RecordType;
+import dev.coracle.wal.internal.SegmentDirectory;
+import dev.coracle.wal.internal.SegmentName;
+import dev.coracle.wal.internal.SnapshotFiles;
+import dev.coracle.wal.internal.SnapshotRecordCodec;
+import dev.coracle.wal.internal.StorageExceptionFactory;
+import dev.coracle.wal.internal.SyncPositionFile;
+import dev.coracle.wal.internal.WalSegment;
 import dev.coracle.wal.record.OverwrittenEntryFilter;
 import java.io.Closeable;
 import java.io.IOException;
@@ -346,7 +360,7 @@ public final class WalContents implements Closeable {
     }
 
     private void findSnapshot() throws StorageException {
-        FileSnapshotStore files = FileSnapshotStore.forReading(disk, location.snapshots(), WalOptions.DEFAULTS.group());
+        SnapshotFiles files = new SnapshotFiles(disk, location.snapshots(), WalOptions.DEFAULTS.group());
         List<EntryId> newestFirst = new ArrayList<>(snapshots);
         newestFirst.sort(Comparator.comparingLong(EntryId::index)
                 .thenComparingLong(EntryId::term)

@@ -1,9 +1,12 @@
 package dev.coracle.wal.internal.tools;
 
-import dev.coracle.node.Directories;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.storage.Directories;
+import dev.coracle.wal.internal.SegmentDirectory;
+import dev.coracle.wal.internal.StorageExceptionFactory;
+import dev.coracle.wal.internal.WalSegment;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

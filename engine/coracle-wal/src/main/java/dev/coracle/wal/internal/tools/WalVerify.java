@@ -3,6 +3,19 @@ package dev.coracle.wal.internal.tools;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.EntryId;
+import dev.coracle.wal.FileSnapshotStore;
+import dev.coracle.wal.TornTail;
+import dev.coracle.wal.WalLogStore;
+import dev.coracle.wal.WalOptions;
+import dev.coracle.wal.internal.LastSyncedPosition;
+import dev.coracle.wal.internal.LogReplay;
+import dev.coracle.wal.internal.MultiSegmentReader;
+import dev.coracle.wal.internal.SegmentDirectory;
+import dev.coracle.wal.internal.SegmentName;
+import dev.coracle.wal.internal.SnapshotFiles;
+import dev.coracle.wal.internal.StorageExceptionFactory;
+import dev.coracle.wal.internal.SyncPositionFile;
+import dev.coracle.wal.internal.WalSegment;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -98,8 +111,7 @@ public final class WalVerify {
         replay.run();
         boolean damagedSnapshots = verifySnapshots();
         EntryId snapshot = replay.recover(
-                        FileSnapshotStore.forReading(disk, location.snapshots(), WalOptions.DEFAULTS.group()),
-                        new ArrayList<>())
+                        new SnapshotFiles(disk, location.snapshots(), WalOptions.DEFAULTS.group()), new ArrayList<>())
                 .snapshot()
                 .id();
         TornTail tail = records.tornTail();
@@ -126,7 +138,7 @@ public final class WalVerify {
         for (EntryId id : files.list(WalOptions.DEFAULTS.group())) {
             try {
                 files.open(WalOptions.DEFAULTS.group(), id).close();
-            } catch (FileSnapshotStore.DamagedSnapshotException e) {
+            } catch (SnapshotFiles.DamagedSnapshotException e) {
                 damaged = true;
                 lines.add("damaged snapshot: " + e.getMessage());
             } catch (StorageException e) {

@@ -1,7 +1,7 @@
 package dev.coracle.etcd.internal.wire;
 
 import com.google.protobuf.CodedOutputStream;
-import dev.coracle.codec.Measured;
+import dev.coracle.codec.internal.Measured;
 import java.io.IOException;
 import java.io.OutputStream;
 

@@ -1,6 +1,6 @@
 package dev.coracle.etcd.internal.wire;
 
-import dev.coracle.codec.ProtobufWriter;
+import dev.coracle.codec.internal.ProtobufWriter;
 import java.io.IOException;
 
 /** The {@code ResponseHeader}, with which every response begins. */

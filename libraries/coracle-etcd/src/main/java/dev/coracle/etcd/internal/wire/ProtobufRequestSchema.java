@@ -1,11 +1,11 @@
 package dev.coracle.etcd.internal.wire;
 
 import com.google.protobuf.ByteString;
-import dev.coracle.codec.Codec;
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.Presence;
-import dev.coracle.codec.ProtobufReader;
-import dev.coracle.codec.ProtobufWriter;
+import dev.coracle.codec.internal.Codec;
+import dev.coracle.codec.internal.Presence;
+import dev.coracle.codec.internal.ProtobufReader;
+import dev.coracle.codec.internal.ProtobufWriter;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,9 +1,9 @@
 package dev.coracle.etcd.internal.wire;
 
-import dev.coracle.codec.Codec;
-import dev.coracle.codec.Presence;
-import dev.coracle.codec.ProtobufReader;
-import dev.coracle.codec.ProtobufWriter;
+import dev.coracle.codec.internal.Codec;
+import dev.coracle.codec.internal.Presence;
+import dev.coracle.codec.internal.ProtobufReader;
+import dev.coracle.codec.internal.ProtobufWriter;
 import java.io.IOException;
 
 /**

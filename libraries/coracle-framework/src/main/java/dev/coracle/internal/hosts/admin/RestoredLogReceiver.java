@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.admin;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.EtcdCodec;
+import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.internal.backup.ChecksummedLogRangeFinder;
 import dev.coracle.internal.backup.RestoredLogSummary;
 import dev.coracle.internal.base.MemberIds;

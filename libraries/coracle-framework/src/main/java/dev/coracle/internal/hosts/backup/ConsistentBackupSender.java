@@ -1,6 +1,6 @@
 package dev.coracle.internal.hosts.backup;
 
-import dev.coracle.codec.EtcdCodec;
+import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.internal.backup.BackupSchemaEntry;
 import dev.coracle.internal.backup.BackupSender;
 import dev.coracle.internal.backup.BackupSource;

@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.backup;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.EtcdCodec;
+import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.internal.backup.BackupHeader;
 import dev.coracle.internal.backup.GroupBackupFormat;
 import dev.coracle.internal.backup.SnapshotDownloadStream;

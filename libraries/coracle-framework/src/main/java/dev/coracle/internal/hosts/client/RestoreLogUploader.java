@@ -1,6 +1,6 @@
 package dev.coracle.internal.hosts.client;
 
-import dev.coracle.codec.EtcdCodec;
+import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.internal.backup.GroupBackupFormat;
 import dev.coracle.internal.backup.RestoredLogSummary;
 import dev.coracle.internal.bytes.ByteWriter;

@@ -28,7 +28,7 @@ import dev.coracle.internal.world.Caller;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.raft.RawNode;
-import dev.coracle.transport.grpc.CallHandler;
+import dev.coracle.transport.grpc.internal.spi.CallHandler;
 import org.jspecify.annotations.Nullable;
 
 /**

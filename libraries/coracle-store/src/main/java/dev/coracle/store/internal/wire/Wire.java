@@ -2,7 +2,7 @@ package dev.coracle.store.internal.wire;
 
 import dev.coracle.Codec;
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.ProtobufReader;
+import dev.coracle.codec.internal.ProtobufReader;
 import dev.coracle.store.Op;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.model.Request;

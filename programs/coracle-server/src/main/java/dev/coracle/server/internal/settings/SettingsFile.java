@@ -1,6 +1,6 @@
 package dev.coracle.server.internal.settings;
 
-import dev.coracle.commands.OptionsFromEnvironment;
+import dev.coracle.commands.internal.OptionsFromEnvironment;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.dataformat.toml.TomlMapper;
-import dev.coracle.commands.DurationConverter;
+import dev.coracle.commands.internal.DurationConverter;
 import dev.coracle.node.text.Utf8Text;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,6 +1,6 @@
 package dev.coracle.server.internal.settings;
 
-import dev.coracle.commands.OptionsFromEnvironment;
+import dev.coracle.commands.internal.OptionsFromEnvironment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package dev.coracle.server.internal.store;
 
 import dev.coracle.TlsFiles;
-import dev.coracle.commands.DurationConverter;
-import dev.coracle.commands.SizeConverter;
+import dev.coracle.commands.internal.DurationConverter;
+import dev.coracle.commands.internal.SizeConverter;
 import dev.coracle.etcd.EtcdServer;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.server.internal.base.ServerLoggers;

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.coracle.Member;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
+import dev.coracle.codec.Bincode;
 import dev.coracle.codec.Dialect;
-import dev.coracle.codec.MemStoreInsert;
 import dev.coracle.codec.raftify.ChangeConfigArgs;
 import dev.coracle.codec.raftify.ChangeConfigResponse;
 import dev.coracle.codec.raftify.Peer;
@@ -331,7 +331,8 @@ class RaftifyInteropTest {
                             .join()
                             .reservedId())
                     .isEqualTo(3);
-            Bytes command = Bytes.of(new MemStoreInsert(5, "ours").encode());
+            Bytes command =
+                    Bytes.of(new Bincode.Writer().u32(0).u64(5).string("ours").toByteArray());
             assertThat(client.propose(new ProposeArgs(command), TIMEOUT).join().error())
                     .isEmpty();
             ChangeConfigResponse change = client.changeConfig(

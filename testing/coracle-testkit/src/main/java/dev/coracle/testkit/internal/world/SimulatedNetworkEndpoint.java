@@ -1,19 +1,20 @@
 package dev.coracle.testkit.internal.world;
 
-import dev.coracle.codec.Codec;
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.Dialect;
+import dev.coracle.codec.internal.Codec;
+import dev.coracle.codec.internal.MessageCodec;
 import dev.coracle.internal.world.Caller;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.Transport;
 import dev.coracle.raft.Message;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
-import dev.coracle.transport.grpc.CallHandler;
-import dev.coracle.transport.grpc.Connection;
-import dev.coracle.transport.grpc.Handshake;
-import dev.coracle.transport.grpc.RefusalCode;
-import dev.coracle.transport.grpc.Verdict;
+import dev.coracle.transport.grpc.internal.spi.CallHandler;
+import dev.coracle.transport.grpc.internal.spi.Connection;
+import dev.coracle.transport.grpc.internal.spi.Handshake;
+import dev.coracle.transport.grpc.internal.spi.RefusalCode;
+import dev.coracle.transport.grpc.internal.spi.Verdict;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -47,7 +48,7 @@ final class SimulatedNetworkEndpoint {
     private static final long ALL_GROUPS = -1;
 
     private static final Connection CONNECTION = new Connection(null, null);
-    private static final Codec<Message> CODEC = Dialect.NATIVE.codec().messages();
+    private static final Codec<Message> CODEC = MessageCodec.of(Dialect.NATIVE).messages();
 
     /**
      * A batch of encoded Raft messages for the peer {@code to}, organized by Raft group. On a multi-group host, the

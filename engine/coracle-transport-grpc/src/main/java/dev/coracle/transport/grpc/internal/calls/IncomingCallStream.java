@@ -1,10 +1,10 @@
 package dev.coracle.transport.grpc.internal.calls;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.transport.grpc.Connection;
 import dev.coracle.transport.grpc.internal.bundles.BatchResponseCollector;
 import dev.coracle.transport.grpc.internal.bundles.ConnectionScheduler;
 import dev.coracle.transport.grpc.internal.port.AcceptedConnection;
+import dev.coracle.transport.grpc.internal.spi.Connection;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.support.ProgressWatchdog;
 import dev.coracle.transport.grpc.internal.support.SingleThreadScheduler;

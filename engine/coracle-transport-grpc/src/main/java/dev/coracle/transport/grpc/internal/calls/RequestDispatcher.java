@@ -1,12 +1,12 @@
 package dev.coracle.transport.grpc.internal.calls;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.transport.grpc.CallHandler;
-import dev.coracle.transport.grpc.Connection;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.port.AcceptedConnection;
 import dev.coracle.transport.grpc.internal.port.GroupRequestQuota;
 import dev.coracle.transport.grpc.internal.port.RequestMemoryLimiter;
+import dev.coracle.transport.grpc.internal.spi.CallHandler;
+import dev.coracle.transport.grpc.internal.spi.Connection;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import io.grpc.Attributes;
 import io.grpc.Metadata;

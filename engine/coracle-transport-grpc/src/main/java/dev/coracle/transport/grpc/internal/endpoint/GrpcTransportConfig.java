@@ -8,8 +8,13 @@ import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.node.transport.TransportSettings;
 import dev.coracle.raft.RandomSource;
+import dev.coracle.transport.grpc.CallException;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.port.ReplyMemoryLimiter;
+import dev.coracle.transport.grpc.internal.spi.Admission;
+import dev.coracle.transport.grpc.internal.spi.CallHandler;
+import dev.coracle.transport.grpc.internal.spi.RaftServiceHandler;
+import dev.coracle.transport.grpc.internal.spi.TransportListener;
 import io.grpc.ChannelCredentials;
 import io.grpc.ServerCredentials;
 import java.time.Duration;
@@ -33,7 +38,7 @@ public final class GrpcTransportConfig implements Cloneable {
     private static final int MAX_MESSAGE_BYTES = 2_000 << 20;
     private static final int MIN_INCOMING_CONNECTIONS = 48;
 
-    final GrpcSettings settings;
+    public final GrpcSettings settings;
 
     private GrpcTransportConfig(GrpcSettings settings) {
         this.settings = settings;

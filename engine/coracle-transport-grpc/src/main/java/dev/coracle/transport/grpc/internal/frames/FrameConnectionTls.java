@@ -1,7 +1,7 @@
 package dev.coracle.transport.grpc.internal.frames;
 
 import dev.coracle.node.transport.HostPort;
-import dev.coracle.transport.grpc.RevocableTrust;
+import dev.coracle.transport.grpc.internal.tls.RevocableTrust;
 import io.grpc.ChannelCredentials;
 import io.grpc.ServerCredentials;
 import io.grpc.TlsChannelCredentials;

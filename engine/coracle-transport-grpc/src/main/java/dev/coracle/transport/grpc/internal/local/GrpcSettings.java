@@ -3,17 +3,18 @@ package dev.coracle.transport.grpc.internal.local;
 import static dev.coracle.node.transport.TransportSettingsValidator.present;
 import static dev.coracle.node.transport.TransportSettingsValidator.require;
 
-import dev.coracle.codec.Codec;
 import dev.coracle.codec.Dialect;
+import dev.coracle.codec.internal.Codec;
+import dev.coracle.codec.internal.MessageCodec;
 import dev.coracle.node.transport.TransportSettings;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.RandomSource;
-import dev.coracle.transport.grpc.Admission;
-import dev.coracle.transport.grpc.CallHandler;
-import dev.coracle.transport.grpc.RaftServiceHandler;
-import dev.coracle.transport.grpc.TransportListener;
 import dev.coracle.transport.grpc.internal.port.ReplyMemoryLimiter;
 import dev.coracle.transport.grpc.internal.port.RequestMemoryLimiter;
+import dev.coracle.transport.grpc.internal.spi.Admission;
+import dev.coracle.transport.grpc.internal.spi.CallHandler;
+import dev.coracle.transport.grpc.internal.spi.RaftServiceHandler;
+import dev.coracle.transport.grpc.internal.spi.TransportListener;
 import dev.coracle.transport.grpc.internal.wire.Batch;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
@@ -111,7 +112,7 @@ public final class GrpcSettings extends TransportSettings {
     }
 
     public Codec<Message> messageCodec() {
-        return dialect.codec().messages();
+        return MessageCodec.of(dialect).messages();
     }
 
     /** Returns a random number below {@code bound}. Synchronized, because {@link #random} need not be thread-safe. */

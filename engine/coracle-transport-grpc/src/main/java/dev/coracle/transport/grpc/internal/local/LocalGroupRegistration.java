@@ -1,8 +1,8 @@
 package dev.coracle.transport.grpc.internal.local;
 
 import dev.coracle.node.SnapshotStore;
-import dev.coracle.transport.grpc.CallHandler;
 import dev.coracle.transport.grpc.internal.port.GroupRequestQuota;
+import dev.coracle.transport.grpc.internal.spi.CallHandler;
 import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import org.jspecify.annotations.Nullable;
 

@@ -4,7 +4,7 @@ import static dev.coracle.node.transport.TransportSettingsValidator.require;
 
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.raft.Message;
-import dev.coracle.transport.grpc.CallHandler;
+import dev.coracle.transport.grpc.internal.spi.CallHandler;
 import io.grpc.Status;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

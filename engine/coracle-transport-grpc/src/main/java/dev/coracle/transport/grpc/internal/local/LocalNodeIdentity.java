@@ -1,6 +1,6 @@
 package dev.coracle.transport.grpc.internal.local;
 
-import dev.coracle.transport.grpc.Handshake;
+import dev.coracle.transport.grpc.internal.spi.Handshake;
 import java.net.InetSocketAddress;
 import java.util.List;
 

@@ -1,11 +1,11 @@
 package dev.coracle.transport.grpc.internal.local;
 
 import dev.coracle.codec.Dialect;
-import dev.coracle.transport.grpc.Connection;
-import dev.coracle.transport.grpc.Handshake;
-import dev.coracle.transport.grpc.RefusalCode;
-import dev.coracle.transport.grpc.Verdict;
 import dev.coracle.transport.grpc.internal.port.AcceptedConnection;
+import dev.coracle.transport.grpc.internal.spi.Connection;
+import dev.coracle.transport.grpc.internal.spi.Handshake;
+import dev.coracle.transport.grpc.internal.spi.RefusalCode;
+import dev.coracle.transport.grpc.internal.spi.Verdict;
 import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import io.grpc.Attributes;
 import java.util.Collections;

@@ -1,7 +1,7 @@
 package dev.coracle.transport.grpc.internal.port;
 
 import dev.coracle.node.transport.ConnectionLimit;
-import dev.coracle.transport.grpc.Connection;
+import dev.coracle.transport.grpc.internal.spi.Connection;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 

@@ -1,6 +1,7 @@
 package dev.coracle.transport.grpc.internal.raftify;
 
-import dev.coracle.codec.Codec;
+import dev.coracle.codec.internal.Codec;
+import dev.coracle.codec.internal.RaftifyCodecs;
 import dev.coracle.codec.raftify.ChangeConfigArgs;
 import dev.coracle.codec.raftify.ChangeConfigResponse;
 import dev.coracle.codec.raftify.DebugNodeResponse;
@@ -22,18 +23,19 @@ public final class RaftServiceMethods {
     public record Typed<Q, R>(GrpcMethods.Method method, Codec<Q> request, Codec<R> response) {}
 
     public static final Typed<RequestIdArgs, RequestIdResponse> REQUEST_ID =
-            typed("RequestId", RequestIdArgs.CODEC, RequestIdResponse.CODEC);
+            typed("RequestId", RaftifyCodecs.REQUEST_ID_ARGS, RaftifyCodecs.REQUEST_ID_RESPONSE);
     public static final Typed<ChangeConfigArgs, ChangeConfigResponse> CHANGE_CONFIG =
-            typed("ChangeConfig", ChangeConfigArgs.CODEC, ChangeConfigResponse.CODEC);
+            typed("ChangeConfig", RaftifyCodecs.CHANGE_CONFIG_ARGS, RaftifyCodecs.CHANGE_CONFIG_RESPONSE);
     public static final Typed<ProposeArgs, ProposeResponse> PROPOSE =
-            typed("Propose", ProposeArgs.CODEC, ProposeResponse.CODEC);
+            typed("Propose", RaftifyCodecs.PROPOSE_ARGS, RaftifyCodecs.PROPOSE_RESPONSE);
     public static final Typed<Empty, GetPeersResponse> GET_PEERS =
-            typed("GetPeers", Empty.CODEC, GetPeersResponse.CODEC);
-    public static final Typed<Peers, Empty> SET_PEERS = typed("SetPeers", Peers.CODEC, Empty.CODEC);
-    public static final Typed<Empty, Empty> LEAVE_JOINT = typed("LeaveJoint", Empty.CODEC, Empty.CODEC);
+            typed("GetPeers", RaftifyCodecs.EMPTY, RaftifyCodecs.GET_PEERS_RESPONSE);
+    public static final Typed<Peers, Empty> SET_PEERS = typed("SetPeers", RaftifyCodecs.PEERS, RaftifyCodecs.EMPTY);
+    public static final Typed<Empty, Empty> LEAVE_JOINT = typed("LeaveJoint", RaftifyCodecs.EMPTY, RaftifyCodecs.EMPTY);
     public static final Typed<Empty, DebugNodeResponse> DEBUG_NODE =
-            typed("DebugNode", Empty.CODEC, DebugNodeResponse.CODEC);
-    public static final Typed<Empty, Empty> CREATE_SNAPSHOT = typed("CreateSnapshot", Empty.CODEC, Empty.CODEC);
+            typed("DebugNode", RaftifyCodecs.EMPTY, RaftifyCodecs.DEBUG_NODE_RESPONSE);
+    public static final Typed<Empty, Empty> CREATE_SNAPSHOT =
+            typed("CreateSnapshot", RaftifyCodecs.EMPTY, RaftifyCodecs.EMPTY);
 
     /** Carries one Raft message. The transport handles it itself. */
     public static final GrpcMethods.Method SEND_MESSAGE = unary("SendMessage");

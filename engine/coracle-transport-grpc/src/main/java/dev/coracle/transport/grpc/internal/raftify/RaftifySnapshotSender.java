@@ -1,5 +1,6 @@
 package dev.coracle.transport.grpc.internal.raftify;
 
+import dev.coracle.codec.internal.MessageCodec;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.raft.Message;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
@@ -99,7 +100,7 @@ public final class RaftifySnapshotSender extends OutgoingSnapshot {
                 String target,
                 ManagedChannel channel,
                 ClientCall<LazilySerializedPayload, byte[]> call) {
-            this.payload = new SnapshotPayload(config.dialect.codec(), message, source);
+            this.payload = new SnapshotPayload(MessageCodec.of(config.dialect), message, source);
             this.target = target;
             this.channel = channel;
             this.call = call;

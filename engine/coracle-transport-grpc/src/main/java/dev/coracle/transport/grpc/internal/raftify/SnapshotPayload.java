@@ -2,7 +2,7 @@ package dev.coracle.transport.grpc.internal.raftify;
 
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
-import dev.coracle.codec.MessageCodec;
+import dev.coracle.codec.internal.MessageCodec;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.raft.Message;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;

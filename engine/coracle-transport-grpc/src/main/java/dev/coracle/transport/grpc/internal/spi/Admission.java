@@ -1,5 +1,7 @@
 package dev.coracle.transport.grpc.internal.spi;
 
+import dev.coracle.transport.grpc.CallException;
+
 /**
  * Decides which peers and clients may communicate with this node, after the transport has checked the protocol version,
  * cluster, group and receiver. The methods may be called on any thread, including network threads, and must not block.

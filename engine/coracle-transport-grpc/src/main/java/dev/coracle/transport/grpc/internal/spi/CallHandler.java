@@ -1,5 +1,7 @@
 package dev.coracle.transport.grpc.internal.spi;
 
+import dev.coracle.transport.grpc.CallException;
+import dev.coracle.transport.grpc.internal.endpoint.GrpcTransportConfig;
 import java.time.Duration;
 
 /** Handles the requests that other nodes and clients send to this node. */

@@ -1,18 +1,18 @@
 package dev.coracle.transport.grpc.internal.streams;
 
-import dev.coracle.codec.Codec;
 import dev.coracle.codec.CodecException;
+import dev.coracle.codec.internal.Codec;
 import dev.coracle.node.transport.FlushBatcher;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.MessageType;
-import dev.coracle.transport.grpc.Handshake;
-import dev.coracle.transport.grpc.Verdict;
 import dev.coracle.transport.grpc.internal.frames.FramedServerCall;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.InboundMessageDispatcher;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistry;
 import dev.coracle.transport.grpc.internal.local.PeerHandshakeValidator;
+import dev.coracle.transport.grpc.internal.spi.Handshake;
+import dev.coracle.transport.grpc.internal.spi.Verdict;
 import dev.coracle.transport.grpc.internal.support.SingleThreadScheduler;
 import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import dev.coracle.transport.grpc.internal.wire.Batch;

@@ -1,7 +1,7 @@
 package dev.coracle.transport.grpc.internal.streams;
 
-import dev.coracle.transport.grpc.Verdict;
 import dev.coracle.transport.grpc.internal.local.PeerHandshakeValidator;
+import dev.coracle.transport.grpc.internal.spi.Verdict;
 import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
 import io.grpc.Status;

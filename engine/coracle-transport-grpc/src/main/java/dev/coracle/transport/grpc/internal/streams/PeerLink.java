@@ -1,6 +1,6 @@
 package dev.coracle.transport.grpc.internal.streams;
 
-import dev.coracle.codec.Codec;
+import dev.coracle.codec.internal.Codec;
 import dev.coracle.raft.Message;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;

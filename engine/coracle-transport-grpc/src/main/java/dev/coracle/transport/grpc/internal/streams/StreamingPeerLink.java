@@ -2,14 +2,14 @@ package dev.coracle.transport.grpc.internal.streams;
 
 import dev.coracle.codec.CodecException;
 import dev.coracle.node.transport.HostPort;
-import dev.coracle.transport.grpc.RefusalCode;
-import dev.coracle.transport.grpc.Verdict;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.frames.FramedClientCall;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.LocalNodeIdentity;
 import dev.coracle.transport.grpc.internal.local.PeerHandshakeValidator;
+import dev.coracle.transport.grpc.internal.spi.RefusalCode;
+import dev.coracle.transport.grpc.internal.spi.Verdict;
 import dev.coracle.transport.grpc.internal.support.GrpcBufferThresholds;
 import dev.coracle.transport.grpc.internal.support.ProgressWatchdog;
 import dev.coracle.transport.grpc.internal.support.SingleThreadScheduler;

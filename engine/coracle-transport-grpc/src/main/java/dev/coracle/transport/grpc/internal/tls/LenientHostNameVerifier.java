@@ -2,7 +2,6 @@ package dev.coracle.transport.grpc.internal.tls;
 
 import dev.coracle.node.transport.CertificateHostVerifier;
 import dev.coracle.node.transport.HostPort;
-import dev.coracle.transport.grpc.RevocableTrust;
 import io.grpc.ChannelCredentials;
 import io.grpc.TlsChannelCredentials;
 import io.netty.channel.ChannelHandlerContext;

@@ -1,6 +1,5 @@
 package dev.coracle.transport.grpc.internal.tls;
 
-import dev.coracle.transport.grpc.RevocableTrust;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;

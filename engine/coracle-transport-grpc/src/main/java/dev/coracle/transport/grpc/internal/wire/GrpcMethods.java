@@ -2,7 +2,7 @@ package dev.coracle.transport.grpc.internal.wire;
 
 import com.google.protobuf.CodedOutputStream;
 import dev.coracle.raft.Check;
-import dev.coracle.transport.grpc.Handshake;
+import dev.coracle.transport.grpc.internal.spi.Handshake;
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;

@@ -1,13 +1,13 @@
 package dev.coracle.transport.grpc.internal.wire;
 
-import dev.coracle.codec.Codec;
 import dev.coracle.codec.CodecException;
-import dev.coracle.codec.Presence;
-import dev.coracle.codec.ProtobufReader;
-import dev.coracle.codec.ProtobufWriter;
-import dev.coracle.transport.grpc.Handshake;
-import dev.coracle.transport.grpc.RefusalCode;
-import dev.coracle.transport.grpc.Verdict;
+import dev.coracle.codec.internal.Codec;
+import dev.coracle.codec.internal.Presence;
+import dev.coracle.codec.internal.ProtobufReader;
+import dev.coracle.codec.internal.ProtobufWriter;
+import dev.coracle.transport.grpc.internal.spi.Handshake;
+import dev.coracle.transport.grpc.internal.spi.RefusalCode;
+import dev.coracle.transport.grpc.internal.spi.Verdict;
 import java.io.IOException;
 
 /**

@@ -1,8 +1,8 @@
 package dev.coracle.transport.grpc.internal.wire;
 
 import com.google.protobuf.CodedOutputStream;
-import dev.coracle.codec.Codec;
-import dev.coracle.codec.Measured;
+import dev.coracle.codec.internal.Codec;
+import dev.coracle.codec.internal.Measured;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 

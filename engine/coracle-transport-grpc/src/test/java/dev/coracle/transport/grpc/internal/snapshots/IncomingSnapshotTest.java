@@ -3,7 +3,7 @@ package dev.coracle.transport.grpc.internal.snapshots;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.contracts.TransportContract;
-import dev.coracle.transport.grpc.Handshake;
+import dev.coracle.transport.grpc.internal.spi.Handshake;
 import dev.coracle.transport.grpc.internal.wire.SnapshotHead;
 import java.util.List;
 import org.junit.jupiter.api.Test;
