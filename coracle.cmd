@@ -4,9 +4,18 @@ rem Status 3: no Java, or a checkout that is not built. Any other is the command
 setlocal DisableDelayedExpansion
 
 set "jar=%~dp0coracle-cli.jar"
-if not exist "%jar%" set "jar=%~dp0coracle-cli\target\coracle-cli.jar"
+if exist "%jar%" goto java
+
+rem A checkout. The commands that test Coracle itself are in the lab.
+set "module=coracle-cli"
+set "folder=%~dp0"
+for %%c in (simulate torture conformance) do if "%~1"=="%%c" set "module=coracle-lab"
+if "%~1"=="bench" if "%~2"=="core" set "module=coracle-lab"
+if "%module%"=="coracle-lab" set "folder=%~dp0verification\"
+set "jar=%folder%%module%\target\%module%.jar"
 if not exist "%jar%" goto unbuilt
 
+:java
 set "java=%JAVA_HOME%\bin\java.exe"
 if not defined JAVA_HOME goto search
 if exist "%java%" goto run
@@ -22,7 +31,7 @@ rem The JVM's own warnings would go to the standard output, which may be a backu
 exit /b %errorlevel%
 
 :unbuilt
-echo coracle: build it first, and again after each change: mvn -DskipTests -pl coracle-cli -am package 1>&2
+echo coracle: build it first, and again after each change: mvn -DskipTests -pl :%module% -am package 1>&2
 exit /b 3
 
 :nojava

@@ -60,10 +60,13 @@
     <assertj.version>3.27.7</assertj.version>
     <archunit.version>1.5.1</archunit.version>
     <protobuf.version>4.36.2</protobuf.version>
-    <!-- From 1.86 on, gRPC needs Netty 4.2, whereas Spring Boot 3 selects Netty 4.1. The command line ships newer versions. -->
+    <!-- From 1.86 on, gRPC needs Netty 4.2, whereas Spring Boot 3 selects Netty 4.1. -->
     <grpc.version>1.85.1</grpc.version>
     <!-- That of grpc-netty. No dependencyManagement holds it, so that this build resolves Netty as an application does. -->
     <netty.version>4.2.17.Final</netty.version>
+    <!-- What the command line ships. The libraries have older versions, because they must also work with Spring Boot 3. -->
+    <cli.grpc.version>1.86.0</cli.grpc.version>
+    <cli.netty.version>4.2.22.Final</cli.netty.version>
     <!-- The older line, which members must bear beside them. -->
     <netty41.version>4.1.141.Final</netty41.version>
     <!-- That of gRPC, which brings it at run time. Use only what Gson 2.10 has, as gRPC 1.60 brings that version. -->
@@ -336,7 +339,7 @@
               <legacyMode>true</legacyMode>
               <!-- Replaces the source path, on which javadoc would find a module-info all the same. -->
               <additionalOptions>-sourcepath target</additionalOptions>
-              <skippedModules>coracle-benchmarks,coracle-cli,coracle-examples,coracle-scenarios,coracle-server,coracle-test-support</skippedModules>
+              <skippedModules>coracle-benchmarks,coracle-cli,coracle-examples,coracle-lab,coracle-scenarios,coracle-server,coracle-test-support</skippedModules>
               <!-- What the modules do not export. -->
               <sourceFileExcludes>
                 <sourceFileExclude>module-info.java</sourceFileExclude>
@@ -448,7 +451,7 @@
       </properties>
     </profile>
 
-    <!-- The command line and the programs that it contains. Built by default; only -Dlibraries leaves them out. -->
+    <!-- The command line, the programs that it contains, and the lab, which extends it. Built by default; only -Dlibraries leaves them out. -->
     <profile>
       <id>programs</id>
       <activation><property><name>!libraries</name></property></activation>
@@ -457,6 +460,7 @@
         <module>programs/coracle-examples</module>
         <module>programs/coracle-benchmarks</module>
         <module>coracle-cli</module>
+        <module>verification/coracle-lab</module>
       </modules>
     </profile>
 
@@ -596,6 +600,7 @@
                 <excludeArtifact>coracle-examples</excludeArtifact>
                 <excludeArtifact>coracle-benchmarks</excludeArtifact>
                 <excludeArtifact>coracle-cli</excludeArtifact>
+                <excludeArtifact>coracle-lab</excludeArtifact>
               </excludeArtifacts>
             </configuration>
           </plugin>

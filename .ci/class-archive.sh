@@ -15,7 +15,7 @@ recording_classes() {
 # archive whose jars were built again.
 archive_classes() {
     local folder=$scratch/class-archive jar
-    mkdir "$folder" && cp -r coracle coracle-cli/target/{coracle-cli.jar,lib} "$folder" || return 1
+    mkdir "$folder" && cp -r coracle-cli/target/{coracle-cli.jar,lib} "$folder" || return 1
     {
         # A killed process may have left half a line.
         sed -s '$d' "$scratch"/class-lists/*

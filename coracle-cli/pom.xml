@@ -10,9 +10,8 @@
   <name>Coracle command line</name>
   <description>The command-line program that ./coracle runs.</description>
   <properties>
-    <!-- Newer than the versions of the libraries, which must also work with Spring Boot 3. -->
-    <grpc.version>1.86.0</grpc.version>
-    <netty.version>4.2.22.Final</netty.version>
+    <grpc.version>${cli.grpc.version}</grpc.version>
+    <netty.version>${cli.netty.version}</netty.version>
     <coracle.test.forks>${coracle.test.forks.alone}</coracle.test.forks>
   </properties>
   <dependencyManagement>
@@ -21,8 +20,6 @@
     </dependencies>
   </dependencyManagement>
   <dependencies>
-    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-sim</artifactId></dependency>
-    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-scenarios</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-benchmarks</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-etcd</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-examples</artifactId></dependency>
@@ -30,15 +27,11 @@
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-commands</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-store</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-entities</artifactId></dependency>
-    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-entities</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
-    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-contracts</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>jul-to-slf4j</artifactId></dependency>
-    <!-- This module sees all others, so the rules that hold for all are checked here. -->
-    <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
     <!-- Reads the files in deploy. -->
     <dependency><groupId>org.yaml</groupId><artifactId>snakeyaml</artifactId><version>2.7</version><scope>test</scope></dependency>
   </dependencies>
@@ -126,8 +119,10 @@
       <id>manual</id>
       <activation><property><name>!maven.test.skip</name></property></activation>
       <dependencies>
+        <dependency><groupId>dev.coracle</groupId><artifactId>coracle-contracts</artifactId><scope>test</scope></dependency>
         <dependency><groupId>dev.coracle</groupId><artifactId>coracle-jackson</artifactId><version>${project.version}</version><scope>test</scope></dependency>
         <dependency><groupId>dev.coracle</groupId><artifactId>coracle-junit</artifactId><version>${project.version}</version><scope>test</scope></dependency>
+        <dependency><groupId>dev.coracle</groupId><artifactId>coracle-testkit</artifactId><scope>test</scope></dependency>
         <dependency><groupId>dev.coracle</groupId><artifactId>coracle-spring-boot-starter</artifactId><version>${project.version}</version><scope>test</scope></dependency>
         <dependency><groupId>software.amazon.awssdk</groupId><artifactId>s3</artifactId><version>2.59.7</version><scope>test</scope><exclusions><exclusion><groupId>software.amazon.awssdk</groupId><artifactId>netty-nio-client</artifactId></exclusion><exclusion><groupId>software.amazon.awssdk</groupId><artifactId>apache-client</artifactId></exclusion><exclusion><groupId>software.amazon.awssdk</groupId><artifactId>apache5-client</artifactId></exclusion></exclusions></dependency>
         <dependency><groupId>software.amazon.awssdk</groupId><artifactId>url-connection-client</artifactId><version>2.59.7</version><scope>test</scope></dependency>

@@ -43,7 +43,7 @@
           </archive>
         </configuration>
         <executions>
-          <!-- The simulated application, which coracle-cli also runs on real hosts. Never skipped, because Maven resolves this jar even without tests. -->
+          <!-- The simulated application, which coracle-lab also runs on real hosts. Never skipped, because Maven resolves this jar even without tests. -->
           <execution>
             <id>simulation</id>
             <goals><goal>test-jar</goal></goals>

@@ -9,11 +9,7 @@
   </parent>
   <artifactId>coracle-benchmarks</artifactId>
   <name>Coracle benchmarks</name>
-  <description>Benchmarks of a cluster, the write-ahead log, the consensus core and states on disk.</description>
-  <properties>
-    <!-- JMH writes sources, which are nobody's style. -->
-    <checkstyle.excludeGeneratedSources>true</checkstyle.excludeGeneratedSources>
-  </properties>
+  <description>Benchmarks of a cluster, the write-ahead log and states on disk.</description>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle</artifactId></dependency>
     <!-- The race, which uses this module, does not need it. -->
@@ -21,28 +17,10 @@
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId><version>${hdrhistogram.version}</version></dependency>
-    <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>
   </dependencies>
   <build>
     <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <configuration>
-          <!-- Writes the loops around each benchmark, and the list of all. -->
-          <annotationProcessorPaths combine.children="append">
-            <path><groupId>org.openjdk.jmh</groupId><artifactId>jmh-generator-annprocess</artifactId><version>${jmh.version}</version></path>
-          </annotationProcessorPaths>
-        </configuration>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-javadoc-plugin</artifactId>
-        <configuration>
-          <excludePackageNames>dev.coracle.benchmarks.core.jmh_generated</excludePackageNames>
-        </configuration>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
@@ -56,15 +34,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <!-- JMH does not run without Unsafe. -->
-    <profile>
-      <id>jmh-unsafe</id>
-      <activation><jdk>[24,)</jdk></activation>
-      <properties>
-        <coracle.test.jvm.options>--sun-misc-unsafe-memory-access=allow</coracle.test.jvm.options>
-      </properties>
-    </profile>
-  </profiles>
 </project>

@@ -9,14 +9,12 @@
   </parent>
   <artifactId>coracle-sim</artifactId>
   <name>Coracle simulation</name>
-  <description>Deterministic simulation of Raft nodes, and the runner for conformance scripts.</description>
+  <description>Deterministic simulation of Raft nodes.</description>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-core</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-codec</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-node</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-contracts</artifactId><scope>test</scope></dependency>
-    <!-- Runs the core's tests over cores with planted bugs. -->
-    <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><scope>test</scope></dependency>
   </dependencies>
   <build>
     <plugins>
@@ -24,7 +22,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
-          <!-- Tests run on the class path; some use the compiler, which the module does not read. -->
+          <!-- Tests run on the class path, and use what the module does not read. -->
           <useModulePath>false</useModulePath>
         </configuration>
       </plugin>

@@ -1,4 +1,4 @@
-/** Clusters in simulated time, and the runner of conformance scripts. */
+/** Clusters in simulated time. */
 module dev.coracle.sim {
     requires transitive dev.coracle.raft;
     requires transitive dev.coracle.node;
@@ -6,5 +6,4 @@ module dev.coracle.sim {
     requires static transitive org.jspecify;
 
     exports dev.coracle.sim;
-    exports dev.coracle.sim.script;
 }

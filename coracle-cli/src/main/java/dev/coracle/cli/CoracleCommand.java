@@ -31,6 +31,9 @@ import picocli.CommandLine.Spec;
         synopsisSubcommandLabel = "COMMAND",
         footer = {
             "",
+            "Tests of Coracle itself, which need a checkout of the sources:",
+            "  simulate, torture, conformance, bench core, race",
+            "",
             "Environment:",
             "  CORACLE_LOG   the log level (debug), or levels per logger",
             "                (dev.coracle.node=debug,io.grpc=info)",
@@ -53,9 +56,8 @@ final class CoracleCommand implements Runnable {
             return new GroupedCommandList()
                     .group("Operations", "cluster", "entities", "locks")
                     .group("Setup", "store", "tls", "generate-completion")
-                    .group("Diagnostics", "describe", "wal")
+                    .group("Diagnostics", "describe", "wal", "bench")
                     .group("Demos and examples", "demo", "memstore", "raftexample")
-                    .group("Test tools", "bench", "simulate", "torture", "conformance")
                     .applyTo(command);
         }
     }

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.coracle.ClusterKind;
 import dev.coracle.benchmarks.BenchCommand;
-import dev.coracle.cli.torture.TortureCommand;
 import dev.coracle.commands.ClusterCommand;
 import dev.coracle.commands.DescribeCommand;
 import dev.coracle.commands.WalCommand;
@@ -30,8 +29,14 @@ public final class Main {
     /** The commands by name. {@link CoracleCommand.Headings} orders them in the help. */
     private static final Map<String, Supplier<Object>> COMMANDS = new LinkedHashMap<>();
 
+    /** The commands that test Coracle itself. The launcher starts other programs for them, which are not shipped. */
+    private static final List<String> CHECKOUT_COMMANDS =
+            List.of("simulate", "torture", "conformance", "bench core", "race");
+
+    private static final int NEEDS_CHECKOUT = 3;
+
     static {
-        // The demo and the torture test start child processes, and so need the name of the main class.
+        // The demo starts child processes, and so needs the name of the main class.
         COMMANDS.put("demo", () -> new Demo(Main.class.getName()));
         COMMANDS.put("store", () -> new StoreCommand(LoggingConfigurer::setLevels));
         COMMANDS.put("locks", LocksCommand::new);
@@ -45,9 +50,6 @@ public final class Main {
         COMMANDS.put("memstore", () -> new MemstoreCommand(LoggingConfigurer::setLevels));
         COMMANDS.put("raftexample", Raftexample::new);
         COMMANDS.put("bench", BenchCommand::new);
-        COMMANDS.put("simulate", SimulateCommand::new);
-        COMMANDS.put("torture", () -> new TortureCommand(Main.class.getName()));
-        COMMANDS.put("conformance", ConformanceCommand::new);
     }
 
     private Main() {}
@@ -59,6 +61,11 @@ public final class Main {
      * @param arguments the command's name, its options and operands
      */
     public static void main(String[] arguments) {
+        runAndExit(Map.of(), arguments);
+    }
+
+    /** Does the same as {@link #main}, with further commands by name. */
+    public static void runAndExit(Map<String, Supplier<Object>> added, String... arguments) {
         // Shorten the DNS cache. By default, the JVM would keep using a member's old IP address for 30 s after the
         // member has moved.
         if (Security.getProperty("networkaddress.cache.ttl") == null
@@ -78,7 +85,8 @@ public final class Main {
             System.err.println("coracle: " + e.getMessage());
             System.exit(CommandLine.ExitCode.USAGE);
         }
-        int status = run(new PrintWriter(System.out, true, UTF_8), new PrintWriter(System.err, true, UTF_8), arguments);
+        int status = run(
+                added, new PrintWriter(System.out, true, UTF_8), new PrintWriter(System.err, true, UTF_8), arguments);
         // Exit explicitly, because a command may leave threads running.
         LoggingConfigurer.stop();
         System.exit(status);
@@ -86,10 +94,26 @@ public final class Main {
 
     /** Runs one command in this process and returns its exit status. */
     static int run(PrintWriter out, PrintWriter err, String... arguments) {
+        return run(Map.of(), out, err, arguments);
+    }
+
+    /** Runs one command in this process, with further commands by name, and returns its exit status. */
+    public static int run(Map<String, Supplier<Object>> added, PrintWriter out, PrintWriter err, String... arguments) {
+        String words = String.join(" ", arguments) + " ";
+        for (String name : CHECKOUT_COMMANDS) {
+            if (words.startsWith(name + " ") && !added.containsKey(arguments[0])) {
+                err.println("coracle: '" + name
+                        + "' tests Coracle itself, and needs a checkout of the sources. Run './coracle " + name
+                        + "' there.");
+                return NEEDS_CHECKOUT;
+            }
+        }
+        Map<String, Supplier<Object>> commands = new LinkedHashMap<>(COMMANDS);
+        commands.putAll(added);
         CommandLine program = new CommandLine(new CoracleCommand());
-        Supplier<Object> wanted = arguments.length == 0 ? null : COMMANDS.get(arguments[0]);
+        Supplier<Object> wanted = arguments.length == 0 ? null : commands.get(arguments[0]);
         if (wanted == null) {
-            COMMANDS.forEach((name, command) -> program.addSubcommand(name, command.get()));
+            commands.forEach((name, command) -> program.addSubcommand(name, command.get()));
             program.addSubcommand(new AutoComplete.GenerateCompletion());
         } else {
             // Register only the requested command. Loading the options of all commands would take longer than most

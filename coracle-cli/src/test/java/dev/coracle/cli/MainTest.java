@@ -2,16 +2,11 @@ package dev.coracle.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,7 +15,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MainTest {
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
-    private final ByteArrayOutputStream report = new ByteArrayOutputStream();
 
     @Test
     void helpGoesToTheStandardOutput() {
@@ -40,10 +34,10 @@ class MainTest {
     }
 
     @Test
-    void helpListsOperationsFirstAndTestToolsLast() {
+    void helpListsOperationsFirstAndDemosLast() {
         run("--help");
         assertThat(out.toString())
-                .containsSubsequence("Operations:", "  cluster ", "Test tools:", "  torture ")
+                .containsSubsequence("Operations:", "  cluster ", "Demos and examples:", "  demo ")
                 .doesNotContain("Other commands");
     }
 
@@ -107,55 +101,16 @@ class MainTest {
                 .contains("must be host:port", file + ": memstore.raft_addr", "coracle memstore --help");
     }
 
-    @Test
-    void conformanceNeedsAPath() {
-        assertThat(run("conformance")).isEqualTo(2);
-        assertThat(err.toString()).contains("Missing required parameter", "PATH");
-    }
-
-    @Test
-    void conformanceRefusesAFolderWithoutScripts(@TempDir Path folder) {
-        assertThat(run("conformance", folder.toString())).isEqualTo(2);
-        assertThat(report.toString(StandardCharsets.UTF_8)).contains("no script to run");
-    }
-
-    @Test
-    void conformanceTellsByItsStatusWhetherScriptsPass(@TempDir Path folder) throws IOException {
-        Path script = folder.resolve("majority.txt");
-        Files.writeString(script, "committed cfg=(1) idx=(7)\n----\n     idx\n>      7    (id=1)\n7\n");
-        assertThat(run("conformance", script.toString())).isZero();
-        Files.writeString(script, "committed cfg=(1) idx=(7)\n----\n8\n");
-        assertThat(run("conformance", folder.toString())).isEqualTo(1);
-        assertThat(report.toString(StandardCharsets.UTF_8)).contains("1 passed, 0 failed", "0 passed, 1 failed");
+    @ParameterizedTest
+    @ValueSource(strings = {"simulate", "torture", "conformance", "bench core", "race"})
+    void aCommandThatIsNotShippedSaysThatItNeedsACheckout(String command) {
+        assertThat(run((command + " --help").split(" "))).isEqualTo(3);
+        assertThat(err.toString()).hasLineCount(1).contains("needs a checkout", "./coracle " + command);
+        run("--help");
+        assertThat(out.toString()).containsSubsequence("need a checkout", command);
     }
 
     private int run(String... arguments) {
-        PrintStream standardOutput = System.out;
-        System.setOut(new PrintStream(report, true, StandardCharsets.UTF_8));
-        try {
-            return Main.run(new PrintWriter(out, true), new PrintWriter(err, true), arguments);
-        } finally {
-            System.setOut(standardOutput);
-        }
-    }
-
-    @Test
-    @Tag("slow")
-    void jobsRunTheSameSeeds() {
-        assertThat(run("simulate", "--pods", "--seeds", "3")).isZero();
-        List<String> alone = totals();
-        assertThat(run("simulate", "--pods", "--seeds", "3", "--jobs", "2")).isZero();
-        assertThat(totals()).isEqualTo(alone).contains("3 passed, 0 failed");
-        assertThat(run("simulate", "--jobs", "0")).isEqualTo(2);
-    }
-
-    /** Takes the lines of the output that do not depend on the machine's speed. */
-    private List<String> totals() {
-        List<String> lines = out.toString()
-                .lines()
-                .filter(line -> !line.contains("a second") && !line.endsWith(" events"))
-                .toList();
-        out.getBuffer().setLength(0);
-        return lines;
+        return Main.run(new PrintWriter(out, true), new PrintWriter(err, true), arguments);
     }
 }

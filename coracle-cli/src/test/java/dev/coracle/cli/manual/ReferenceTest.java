@@ -228,7 +228,10 @@ class ReferenceTest {
         List<String> connection = Table.code(Table.rows(page, "option"), "option");
         assertNames("command-line.md, Reach a running cluster", connection, names(COMMANDS.get("cluster add")));
         Map<String, Row> rows = new TreeMap<>();
-        Table.rows(page, "command")
+        List<Row> all = Table.rows(page, "command");
+        // LabTest checks the commands that are not shipped.
+        all.stream()
+                .filter(row -> !Table.in("Test Coracle itself", all).contains(row))
                 .forEach(row -> rows.put(row.code("command").get(0).replaceAll(" \\[?[A-Z].*", ""), row));
         assertNames("command-line.md", rows.keySet(), COMMANDS.keySet());
         rows.forEach((name, row) -> {

@@ -3,6 +3,7 @@ package dev.coracle.raft;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.testsupport.mutants.MutatingClassLoader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -106,7 +107,7 @@ class CoreTestsMapTest {
     private static boolean exists(String reference) throws IOException, ClassNotFoundException {
         if (reference.startsWith("scripts/")) {
             return Files.isRegularFile(
-                    ROOT.resolve("testing/coracle-sim/src/test/resources").resolve(reference));
+                    ROOT.resolve("verification/coracle-lab/src/test/resources").resolve(reference));
         }
         if (reference.endsWith(".txt")) {
             // Without the scripts at hand there is only the name to go by.
@@ -139,7 +140,7 @@ class CoreTestsMapTest {
     private static boolean isTestElsewhere(String module, String reference) throws IOException {
         String[] parts = reference.split("\\.");
         try (Stream<Path> files =
-                Files.walk(ROOT.resolve("testing").resolve(module).resolve("src/test/java"))) {
+                Files.walk(MutatingClassLoader.folderOf(module).resolve("src/test/java"))) {
             List<Path> found =
                     files.filter(file -> file.endsWith(parts[0] + ".java")).toList();
             return found.size() == 1

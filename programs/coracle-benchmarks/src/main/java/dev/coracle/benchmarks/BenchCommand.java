@@ -3,7 +3,6 @@ package dev.coracle.benchmarks;
 import dev.coracle.Raft;
 import dev.coracle.RaftException;
 import dev.coracle.StartException;
-import dev.coracle.benchmarks.core.CoreBenchCommand;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -38,7 +37,7 @@ import picocli.CommandLine.Spec;
                     + " so that machines can be compared.",
         },
         mixinStandardHelpOptions = true,
-        subcommands = {CoreBenchCommand.class, WalBenchCommand.class, DiskBenchCommand.class})
+        subcommands = {WalBenchCommand.class, DiskBenchCommand.class})
 public final class BenchCommand implements Callable<Integer> {
     private static final String PREFIX = "coracle-bench-";
 

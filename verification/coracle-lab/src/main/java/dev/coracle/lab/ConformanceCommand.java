@@ -1,6 +1,6 @@
-package dev.coracle.cli;
+package dev.coracle.lab;
 
-import dev.coracle.sim.script.Conformance;
+import dev.coracle.lab.script.Conformance;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;

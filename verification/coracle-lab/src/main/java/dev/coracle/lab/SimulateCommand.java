@@ -1,4 +1,4 @@
-package dev.coracle.cli;
+package dev.coracle.lab;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;

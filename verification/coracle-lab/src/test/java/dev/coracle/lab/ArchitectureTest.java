@@ -1,4 +1,4 @@
-package dev.coracle.cli;
+package dev.coracle.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -38,7 +38,7 @@ import org.w3c.dom.Document;
 class ArchitectureTest {
     private static final String ROOT = "dev.coracle";
     private static final Path PROJECT = Path.of(System.getProperty("coracle.root"));
-    private static final String VIOLATING = "dev.coracle.cli.violating";
+    private static final String VIOLATING = "dev.coracle.lab.violating";
 
     /** What a process has once. A class that uses one of these is a part of the host, too. */
     private static final Pattern HOST_PARTS = Pattern.compile(

@@ -1,4 +1,4 @@
-package dev.coracle.cli;
+package dev.coracle.lab;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 

@@ -1,4 +1,4 @@
-package dev.coracle.benchmarks.core;
+package dev.coracle.lab.bench;
 
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;

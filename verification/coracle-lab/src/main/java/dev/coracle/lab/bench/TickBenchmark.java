@@ -1,4 +1,4 @@
-package dev.coracle.benchmarks.core;
+package dev.coracle.lab.bench;
 
 import dev.coracle.raft.RawNode;
 import org.openjdk.jmh.annotations.Benchmark;

@@ -1,4 +1,4 @@
-package dev.coracle.sim.script;
+package dev.coracle.lab.script;
 
 /** Signals that a script command failed. The message becomes part of the command's output, and the script continues. */
 final class CommandException extends Exception {

@@ -1,4 +1,4 @@
-package dev.coracle.sim.script;
+package dev.coracle.lab.script;
 
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.InvalidConfChangeException;

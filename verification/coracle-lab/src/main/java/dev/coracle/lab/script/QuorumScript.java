@@ -1,4 +1,4 @@
-package dev.coracle.sim.script;
+package dev.coracle.lab.script;
 
 import dev.coracle.raft.quorum.AckedIndexes;
 import dev.coracle.raft.quorum.IdSet;

@@ -1,4 +1,4 @@
-package dev.coracle.sim.script;
+package dev.coracle.lab.script;
 
 /** An interpreter that executes the commands of one script in order, and keeps state between them. */
 interface ScriptInterpreter {

@@ -1,4 +1,4 @@
-package dev.coracle.sim.script;
+package dev.coracle.lab.script;
 
 import dev.coracle.codec.EtcdConfChangeCodec;
 import dev.coracle.raft.Bytes;

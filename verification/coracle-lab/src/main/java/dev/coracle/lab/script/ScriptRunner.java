@@ -1,4 +1,4 @@
-package dev.coracle.sim.script;
+package dev.coracle.lab.script;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

@@ -1,4 +1,4 @@
-package dev.coracle.sim.script;
+package dev.coracle.lab.script;
 
 /** Signals a syntax error in a script. The message begins with the file name and line number. */
 final class ScriptSyntaxException extends Exception {

@@ -4,10 +4,10 @@
  * and one tests configuration changes. They are the languages of etcd's raft library, so each library can run the
  * other's scripts.
  *
- * <p>{@link dev.coracle.sim.script.Conformance} runs whole directories, and {@link dev.coracle.sim.script.ScriptRunner}
+ * <p>{@link dev.coracle.lab.script.Conformance} runs whole directories, and {@link dev.coracle.lab.script.ScriptRunner}
  * runs one file.
  */
 @NullMarked
-package dev.coracle.sim.script;
+package dev.coracle.lab.script;
 
 import org.jspecify.annotations.NullMarked;

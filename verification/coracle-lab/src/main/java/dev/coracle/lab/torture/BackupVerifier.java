@@ -1,15 +1,15 @@
-package dev.coracle.cli.torture;
+package dev.coracle.lab.torture;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.coracle.ClusterClient;
 import dev.coracle.StartException;
 import dev.coracle.StoppedMember;
-import dev.coracle.cli.torture.ExternalCommandRunner.ShellException;
-import dev.coracle.cli.torture.RequestHistoryRecorder.OnceWrite;
 import dev.coracle.examples.ChildJvmCommandBuilder;
 import dev.coracle.examples.WorkingDirectories;
 import dev.coracle.examples.demo.MemstoreHttpClient;
 import dev.coracle.examples.demo.MemstoreProcess;
+import dev.coracle.lab.torture.ExternalCommandRunner.ShellException;
+import dev.coracle.lab.torture.RequestHistoryRecorder.OnceWrite;
 import dev.coracle.node.StorageException;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;

@@ -1,9 +1,9 @@
-package dev.coracle.cli.torture;
+package dev.coracle.lab.torture;
 
 import dev.coracle.HostClient;
-import dev.coracle.cli.torture.host.AccountWorkload;
 import dev.coracle.examples.ledger.Ledger;
 import dev.coracle.examples.ledger.TransferWorkload;
+import dev.coracle.lab.torture.host.AccountWorkload;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,12 +1,13 @@
-package dev.coracle.cli.torture;
+package dev.coracle.lab.torture;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.coracle.cli.torture.ExternalCommandRunner.ShellException;
-import dev.coracle.cli.torture.FaultSchedule.Step;
-import dev.coracle.cli.torture.RequestHistoryRecorder.OnceWrite;
+import dev.coracle.cli.Main;
 import dev.coracle.examples.ChildJvmCommandBuilder;
 import dev.coracle.examples.demo.MemstoreHttpClient;
 import dev.coracle.examples.demo.MemstoreProcess;
+import dev.coracle.lab.torture.ExternalCommandRunner.ShellException;
+import dev.coracle.lab.torture.FaultSchedule.Step;
+import dev.coracle.lab.torture.RequestHistoryRecorder.OnceWrite;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.testkit.history.KeyValueMap;
 import dev.coracle.testkit.history.LinearizabilityChecker;
@@ -250,7 +251,7 @@ final class ClusterTortureRun implements TortureRun {
                         ? ChildJvmCommandBuilder.command(ChildJvmCommandBuilder.SMALL, options.mainClass)
                         // The jar alone suffices as the class path, because its manifest lists its dependencies.
                         : ChildJvmCommandBuilder.command(
-                                ChildJvmCommandBuilder.SMALL, String.valueOf(options.older), options.mainClass));
+                                ChildJvmCommandBuilder.SMALL, String.valueOf(options.older), Main.class.getName()));
         if (hosts != null) {
             launch.addAll(List.of("torture", MultiGroupTortureSupport.AS_HOST));
         }

@@ -1,4 +1,4 @@
-package dev.coracle.cli.torture;
+package dev.coracle.lab.torture;
 
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package dev.coracle.cli.torture;
+package dev.coracle.lab.torture;
 
 /** The faults that the torture test injects into member processes. */
 enum FaultType {

@@ -1,4 +1,4 @@
-package dev.coracle.cli.torture;
+package dev.coracle.lab.torture;
 
 import dev.coracle.RaftException;
 import dev.coracle.testkit.history.History;

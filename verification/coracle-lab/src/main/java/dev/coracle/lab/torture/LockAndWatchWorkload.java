@@ -1,7 +1,7 @@
-package dev.coracle.cli.torture;
+package dev.coracle.lab.torture;
 
 import com.google.protobuf.ByteString;
-import dev.coracle.cli.torture.ClusterTortureRun.Check;
+import dev.coracle.lab.torture.ClusterTortureRun.Check;
 import dev.coracle.store.Hold;
 import dev.coracle.store.HoldLostException;
 import dev.coracle.store.Span;

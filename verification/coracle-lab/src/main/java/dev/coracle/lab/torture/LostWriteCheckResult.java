@@ -1,7 +1,7 @@
-package dev.coracle.cli.torture;
+package dev.coracle.lab.torture;
 
-import dev.coracle.cli.torture.RequestHistoryRecorder.OnceWrite;
 import dev.coracle.examples.demo.MemstoreHttpClient.Answer;
+import dev.coracle.lab.torture.RequestHistoryRecorder.OnceWrite;
 import dev.coracle.testkit.history.Outcome;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,8 +1,8 @@
-package dev.coracle.cli.torture;
+package dev.coracle.lab.torture;
 
 import dev.coracle.Codec;
 import dev.coracle.RaftException;
-import dev.coracle.cli.torture.ClusterTortureRun.Check;
+import dev.coracle.lab.torture.ClusterTortureRun.Check;
 import dev.coracle.store.Store;
 import dev.coracle.store.StoreMap;
 import dev.coracle.testkit.history.Counter;

@@ -1,7 +1,7 @@
-package dev.coracle.cli.torture;
+package dev.coracle.lab.torture;
 
-import dev.coracle.cli.torture.ExternalCommandRunner.ShellException;
 import dev.coracle.examples.WorkingDirectories;
+import dev.coracle.lab.torture.ExternalCommandRunner.ShellException;
 import dev.coracle.wal.shared.HostDirectoryLayout;
 import dev.coracle.wal.shared.HostStorage;
 import java.io.IOException;

@@ -1,15 +1,15 @@
-package dev.coracle.cli.torture;
+package dev.coracle.lab.torture;
 
 import dev.coracle.HostClient;
 import dev.coracle.RaftException;
-import dev.coracle.cli.torture.ClusterTortureRun.Check;
-import dev.coracle.cli.torture.ExternalCommandRunner.ShellException;
-import dev.coracle.cli.torture.host.EntityBackedMap;
-import dev.coracle.cli.torture.host.ShardedMapClient;
-import dev.coracle.cli.torture.host.StorageEventLog;
-import dev.coracle.cli.torture.host.StorageEventLog.Event;
-import dev.coracle.cli.torture.host.TortureHostMain;
 import dev.coracle.commands.WalCommand;
+import dev.coracle.lab.torture.ClusterTortureRun.Check;
+import dev.coracle.lab.torture.ExternalCommandRunner.ShellException;
+import dev.coracle.lab.torture.host.EntityBackedMap;
+import dev.coracle.lab.torture.host.ShardedMapClient;
+import dev.coracle.lab.torture.host.StorageEventLog;
+import dev.coracle.lab.torture.host.StorageEventLog.Event;
+import dev.coracle.lab.torture.host.TortureHostMain;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -1,8 +1,8 @@
-package dev.coracle.cli.torture;
+package dev.coracle.lab.torture;
 
-import dev.coracle.cli.torture.ExternalCommandRunner.ShellException;
-import dev.coracle.cli.torture.FaultSchedule.Step;
 import dev.coracle.examples.demo.MemstoreHttpClient;
+import dev.coracle.lab.torture.ExternalCommandRunner.ShellException;
+import dev.coracle.lab.torture.FaultSchedule.Step;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,10 +1,10 @@
-package dev.coracle.cli.torture;
+package dev.coracle.lab.torture;
 
 import dev.coracle.HostClient;
 import dev.coracle.PlacementStatus;
 import dev.coracle.Verification;
-import dev.coracle.cli.torture.ClusterTortureRun.Check;
-import dev.coracle.cli.torture.ExternalCommandRunner.ShellException;
+import dev.coracle.lab.torture.ClusterTortureRun.Check;
+import dev.coracle.lab.torture.ExternalCommandRunner.ShellException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
-package dev.coracle.cli.torture;
+package dev.coracle.lab.torture;
 
-import dev.coracle.cli.torture.host.TortureHostMain;
 import dev.coracle.examples.demo.MemstoreHttpClient.Answer;
+import dev.coracle.lab.torture.host.TortureHostMain;
 import dev.coracle.testkit.history.History;
 import dev.coracle.testkit.history.KeyValueMap;
 import dev.coracle.testkit.history.Outcome;

@@ -1,9 +1,9 @@
-package dev.coracle.cli.torture;
+package dev.coracle.lab.torture;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.coracle.cli.torture.ExternalCommandRunner.ShellException;
-import dev.coracle.cli.torture.FaultSchedule.Move;
 import dev.coracle.examples.demo.MemstoreHttpClient;
+import dev.coracle.lab.torture.ExternalCommandRunner.ShellException;
+import dev.coracle.lab.torture.FaultSchedule.Move;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
-package dev.coracle.cli.torture;
+package dev.coracle.lab.torture;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
-import dev.coracle.cli.torture.ClusterTortureRun.Check;
+import dev.coracle.lab.torture.ClusterTortureRun.Check;
 import dev.coracle.store.Op;
 import dev.coracle.store.Store;
 import io.grpc.CallOptions;

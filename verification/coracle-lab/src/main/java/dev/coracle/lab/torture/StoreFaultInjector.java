@@ -1,7 +1,7 @@
-package dev.coracle.cli.torture;
+package dev.coracle.lab.torture;
 
-import dev.coracle.cli.torture.ExternalCommandRunner.ShellException;
-import dev.coracle.cli.torture.FaultSchedule.Step;
+import dev.coracle.lab.torture.ExternalCommandRunner.ShellException;
+import dev.coracle.lab.torture.FaultSchedule.Step;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumSet;

@@ -1,8 +1,8 @@
-package dev.coracle.cli.torture;
+package dev.coracle.lab.torture;
 
 import dev.coracle.RaftException;
-import dev.coracle.cli.torture.ClusterTortureRun.Check;
-import dev.coracle.cli.torture.ExternalCommandRunner.ShellException;
+import dev.coracle.lab.torture.ClusterTortureRun.Check;
+import dev.coracle.lab.torture.ExternalCommandRunner.ShellException;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.Store;

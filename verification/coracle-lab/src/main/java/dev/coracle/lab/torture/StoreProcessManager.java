@@ -1,8 +1,8 @@
-package dev.coracle.cli.torture;
+package dev.coracle.lab.torture;
 
 import dev.coracle.StartException;
-import dev.coracle.cli.torture.ExternalCommandRunner.ShellException;
 import dev.coracle.examples.ChildJvmCommandBuilder;
+import dev.coracle.lab.torture.ExternalCommandRunner.ShellException;
 import dev.coracle.node.StorageException;
 import java.io.BufferedReader;
 import java.io.IOException;

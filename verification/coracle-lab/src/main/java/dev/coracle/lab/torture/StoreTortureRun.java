@@ -1,7 +1,7 @@
-package dev.coracle.cli.torture;
+package dev.coracle.lab.torture;
 
-import dev.coracle.cli.torture.ClusterTortureRun.Check;
-import dev.coracle.cli.torture.ExternalCommandRunner.ShellException;
+import dev.coracle.lab.torture.ClusterTortureRun.Check;
+import dev.coracle.lab.torture.ExternalCommandRunner.ShellException;
 import dev.coracle.store.Store;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,12 +1,12 @@
-package dev.coracle.cli.torture;
+package dev.coracle.lab.torture;
 
-import dev.coracle.cli.torture.ClusterTortureRun.Check;
-import dev.coracle.cli.torture.ClusterTortureRun.NotHereException;
-import dev.coracle.cli.torture.ExternalCommandRunner.ShellException;
-import dev.coracle.cli.torture.host.ShardedMapClient;
-import dev.coracle.cli.torture.host.TortureHostMain;
 import dev.coracle.examples.ChildJvmCommandBuilder;
 import dev.coracle.examples.WorkingDirectories;
+import dev.coracle.lab.torture.ClusterTortureRun.Check;
+import dev.coracle.lab.torture.ClusterTortureRun.NotHereException;
+import dev.coracle.lab.torture.ExternalCommandRunner.ShellException;
+import dev.coracle.lab.torture.host.ShardedMapClient;
+import dev.coracle.lab.torture.host.TortureHostMain;
 import dev.coracle.node.FileDisk;
 import dev.coracle.server.Signals;
 import java.io.IOException;

@@ -1,6 +1,6 @@
-package dev.coracle.cli.torture;
+package dev.coracle.lab.torture;
 
-import dev.coracle.cli.torture.ExternalCommandRunner.ShellException;
+import dev.coracle.lab.torture.ExternalCommandRunner.ShellException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;

@@ -1,8 +1,8 @@
-package dev.coracle.cli.torture;
+package dev.coracle.lab.torture;
 
-import dev.coracle.cli.torture.ClusterTortureRun.Check;
-import dev.coracle.cli.torture.ClusterTortureRun.NotHereException;
-import dev.coracle.cli.torture.ExternalCommandRunner.ShellException;
+import dev.coracle.lab.torture.ClusterTortureRun.Check;
+import dev.coracle.lab.torture.ClusterTortureRun.NotHereException;
+import dev.coracle.lab.torture.ExternalCommandRunner.ShellException;
 import java.io.IOException;
 import java.util.List;
 

@@ -1,6 +1,6 @@
-package dev.coracle.cli.torture;
+package dev.coracle.lab.torture;
 
-import dev.coracle.cli.torture.ClusterTortureRun.Check;
+import dev.coracle.lab.torture.ClusterTortureRun.Check;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

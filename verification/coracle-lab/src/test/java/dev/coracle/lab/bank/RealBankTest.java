@@ -1,4 +1,4 @@
-package dev.coracle.cli.bank;
+package dev.coracle.lab.bank;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

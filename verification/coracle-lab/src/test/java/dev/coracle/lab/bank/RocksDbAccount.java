@@ -1,4 +1,4 @@
-package dev.coracle.cli.bank;
+package dev.coracle.lab.bank;
 
 import dev.coracle.node.StorageException;
 import dev.coracle.rocksdb.RocksDbStateMachine;

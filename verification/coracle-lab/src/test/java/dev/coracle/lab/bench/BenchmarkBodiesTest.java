@@ -1,4 +1,4 @@
-package dev.coracle.benchmarks.core;
+package dev.coracle.lab.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

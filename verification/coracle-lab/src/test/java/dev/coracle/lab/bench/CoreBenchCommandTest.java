@@ -1,42 +1,39 @@
-package dev.coracle.benchmarks.core;
+package dev.coracle.lab.bench;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.benchmarks.BenchCommand;
-import java.io.PrintWriter;
-import java.io.StringWriter;
+import dev.coracle.lab.Lab;
+import dev.coracle.testsupport.Jvm;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import picocli.CommandLine;
 
 @Tag("slow")
 class CoreBenchCommandTest {
-    private final StringWriter out = new StringWriter();
-    private final StringWriter err = new StringWriter();
-
     @Test
-    void printsALineForEachBenchmarkAndNothingOfItsRun() {
-        assertThat(run("core", "--quick", "--only=Tick.follower"))
-                .as(err.toString())
-                .isZero();
+    void printsALineForEachBenchmarkAndNothingOfItsRun() throws Exception {
+        String output = run("--only=Tick.follower", 0);
 
-        assertThat(out.toString().lines().filter(line -> line.contains("Tick")))
+        assertThat(output.lines().filter(line -> line.contains("Tick")))
                 .singleElement()
                 .asString()
                 .matches("Tick\\.follower +[0-9.,]+ +[0-9.,]+ +0");
-        assertThat(out.toString()).doesNotContain("# ");
+        assertThat(output).doesNotContain("# ");
     }
 
     @Test
-    void aNameThatNoBenchmarkHasIsAUsageError() {
-        assertThat(run("core", "--only=Paddle")).isEqualTo(2);
-        assertThat(err.toString()).startsWith("--only: no benchmark has 'Paddle' in its name");
+    void aNameThatNoBenchmarkHasIsAUsageError() throws Exception {
+        assertThat(run("--only=Paddle", 2)).contains("--only: no benchmark has 'Paddle' in its name");
     }
 
-    private int run(String... arguments) {
-        return new CommandLine(new BenchCommand())
-                .setOut(new PrintWriter(out, true))
-                .setErr(new PrintWriter(err, true))
-                .execute(arguments);
+    /** Uses a process of its own, because JMH needs Unsafe, which the other tests must do without. */
+    private static String run(String option, int expectedStatus) throws Exception {
+        Jvm jvm = Runtime.version().feature() >= 24 ? Jvm.small("--sun-misc-unsafe-memory-access=allow") : Jvm.small();
+        Process process = new ProcessBuilder(jvm.command(Lab.class, "bench", "core", "--quick", option))
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+        assertThat(process.waitFor()).as(output).isEqualTo(expectedStatus);
+        return output;
     }
 }

@@ -1,7 +1,7 @@
-package dev.coracle.examples;
+package dev.coracle.lab.integration;
 
-import static dev.coracle.examples.Account.NOBODY;
-import static dev.coracle.examples.TillParticipant.PATIENCE;
+import static dev.coracle.lab.integration.Account.NOBODY;
+import static dev.coracle.lab.integration.TillParticipant.PATIENCE;
 
 import dev.coracle.HostClient;
 import dev.coracle.RaftHost;
@@ -16,13 +16,13 @@ import dev.coracle.entities.EntityRef;
 import dev.coracle.entities.EntityReport;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.Refusal;
-import dev.coracle.examples.Account.Book;
-import dev.coracle.examples.Account.Booking;
-import dev.coracle.examples.Account.Note;
-import dev.coracle.examples.Account.Open;
-import dev.coracle.examples.Account.Rows;
-import dev.coracle.examples.Account.Schedule;
-import dev.coracle.examples.Account.Transfer;
+import dev.coracle.lab.integration.Account.Book;
+import dev.coracle.lab.integration.Account.Booking;
+import dev.coracle.lab.integration.Account.Note;
+import dev.coracle.lab.integration.Account.Open;
+import dev.coracle.lab.integration.Account.Rows;
+import dev.coracle.lab.integration.Account.Schedule;
+import dev.coracle.lab.integration.Account.Transfer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;

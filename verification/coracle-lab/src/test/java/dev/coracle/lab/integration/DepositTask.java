@@ -1,4 +1,4 @@
-package dev.coracle.examples;
+package dev.coracle.lab.integration;
 
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.entities.Entity;

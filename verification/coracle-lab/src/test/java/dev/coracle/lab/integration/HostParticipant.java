@@ -1,4 +1,4 @@
-package dev.coracle.examples;
+package dev.coracle.lab.integration;
 
 import dev.coracle.Codec;
 import dev.coracle.GroupType;
@@ -9,8 +9,8 @@ import dev.coracle.RaftClient;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.StoppedHost;
-import dev.coracle.examples.Participant.SumOnDisk;
-import dev.coracle.examples.ReleasedMemberTest.Sum;
+import dev.coracle.lab.integration.Participant.SumOnDisk;
+import dev.coracle.lab.integration.ReleasedMemberTest.Sum;
 import dev.coracle.store.Store;
 import java.io.InputStream;
 import java.io.OutputStream;

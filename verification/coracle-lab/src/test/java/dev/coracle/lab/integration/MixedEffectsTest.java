@@ -1,6 +1,6 @@
-package dev.coracle.examples;
+package dev.coracle.lab.integration;
 
-import static dev.coracle.examples.TillParticipant.PATIENCE;
+import static dev.coracle.lab.integration.TillParticipant.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.ClusterClient;

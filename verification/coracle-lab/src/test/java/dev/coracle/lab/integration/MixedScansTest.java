@@ -1,4 +1,4 @@
-package dev.coracle.examples;
+package dev.coracle.lab.integration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

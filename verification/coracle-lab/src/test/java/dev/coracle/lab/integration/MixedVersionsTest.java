@@ -1,8 +1,8 @@
-package dev.coracle.examples;
+package dev.coracle.lab.integration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.examples.Participant.Kind;
+import dev.coracle.lab.integration.Participant.Kind;
 import dev.coracle.server.testing.NeedsReleases;
 import dev.coracle.server.testing.Released;
 import dev.coracle.testsupport.Await;

@@ -1,6 +1,6 @@
-package dev.coracle.examples;
+package dev.coracle.lab.integration;
 
-import static dev.coracle.examples.TillParticipant.PATIENCE;
+import static dev.coracle.lab.integration.TillParticipant.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.GroupStatus;
@@ -13,12 +13,12 @@ import dev.coracle.entities.Command;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.Page;
-import dev.coracle.examples.Parcels.Customer;
-import dev.coracle.examples.Parcels.Milligrams;
-import dev.coracle.examples.Parcels.Status;
-import dev.coracle.examples.Parcels.V1;
-import dev.coracle.examples.Parcels.V2;
-import dev.coracle.examples.Parcels.V3;
+import dev.coracle.lab.integration.Parcels.Customer;
+import dev.coracle.lab.integration.Parcels.Milligrams;
+import dev.coracle.lab.integration.Parcels.Status;
+import dev.coracle.lab.integration.Parcels.V1;
+import dev.coracle.lab.integration.Parcels.V2;
+import dev.coracle.lab.integration.Parcels.V3;
 import dev.coracle.testsupport.Await;
 import java.nio.file.Path;
 import java.time.Duration;

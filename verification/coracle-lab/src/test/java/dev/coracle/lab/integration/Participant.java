@@ -1,4 +1,4 @@
-package dev.coracle.examples;
+package dev.coracle.lab.integration;
 
 import dev.coracle.ClusterClient;
 import dev.coracle.Codec;
@@ -6,7 +6,7 @@ import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.RaftClient;
 import dev.coracle.StoppedMember;
-import dev.coracle.examples.ReleasedMemberTest.Sum;
+import dev.coracle.lab.integration.ReleasedMemberTest.Sum;
 import dev.coracle.rocksdb.RocksDbStateMachine;
 import dev.coracle.store.Store;
 import java.io.InputStream;

@@ -1,4 +1,4 @@
-package dev.coracle.examples;
+package dev.coracle.lab.integration;
 
 import dev.coracle.Codec;
 import dev.coracle.GroupType;

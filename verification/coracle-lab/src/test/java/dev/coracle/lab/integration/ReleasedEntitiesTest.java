@@ -1,6 +1,6 @@
-package dev.coracle.examples;
+package dev.coracle.lab.integration;
 
-import static dev.coracle.examples.TillParticipant.PATIENCE;
+import static dev.coracle.lab.integration.TillParticipant.PATIENCE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -23,10 +23,10 @@ import dev.coracle.entities.EntityReport;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.MigrationReport;
 import dev.coracle.entities.ParkedWork;
-import dev.coracle.examples.Account.Book;
-import dev.coracle.examples.Account.Booking;
-import dev.coracle.examples.Account.Open;
-import dev.coracle.examples.Account.Rows;
+import dev.coracle.lab.integration.Account.Book;
+import dev.coracle.lab.integration.Account.Booking;
+import dev.coracle.lab.integration.Account.Open;
+import dev.coracle.lab.integration.Account.Rows;
 import dev.coracle.server.testing.NeedsReleases;
 import dev.coracle.server.testing.Released;
 import dev.coracle.testsupport.Await;

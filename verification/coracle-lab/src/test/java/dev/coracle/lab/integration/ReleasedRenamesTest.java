@@ -1,4 +1,4 @@
-package dev.coracle.examples;
+package dev.coracle.lab.integration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -87,8 +87,8 @@ class ReleasedRenamesTest {
 
     /** Compiles a copy of the release's application, in which the matches of {@code uses} have another name. */
     private URLClassLoader compileRenamed(String program, String uses, String name) throws IOException {
-        String source = Files.readString(Path.of("src/test/java/dev/coracle/examples", program + ".java"))
-                .replace("package dev.coracle.examples;", "package renamed;")
+        String source = Files.readString(Path.of("src/test/java/dev/coracle/lab/integration", program + ".java"))
+                .replace("package dev.coracle.lab.integration;", "package renamed;")
                 .replaceAll(uses, name);
         Path file = Files.writeString(folder.resolve(program + ".java"), source);
         assertThat(ToolProvider.getSystemJavaCompiler()

@@ -1,6 +1,6 @@
-package dev.coracle.examples;
+package dev.coracle.lab.integration;
 
-import static dev.coracle.examples.TillParticipant.PATIENCE;
+import static dev.coracle.lab.integration.TillParticipant.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -23,10 +23,10 @@ import dev.coracle.entities.EntityTransfer;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.TaskAttempt;
 import dev.coracle.entities.TestEntities;
-import dev.coracle.examples.Parcels.Milligrams;
-import dev.coracle.examples.Parcels.Status;
-import dev.coracle.examples.Parcels.V2;
-import dev.coracle.examples.Parcels.V3;
+import dev.coracle.lab.integration.Parcels.Milligrams;
+import dev.coracle.lab.integration.Parcels.Status;
+import dev.coracle.lab.integration.Parcels.V2;
+import dev.coracle.lab.integration.Parcels.V3;
 import dev.coracle.server.testing.NeedsReleases;
 import dev.coracle.server.testing.Released;
 import dev.coracle.testsupport.Await;

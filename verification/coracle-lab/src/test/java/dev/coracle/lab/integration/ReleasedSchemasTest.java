@@ -1,6 +1,6 @@
-package dev.coracle.examples;
+package dev.coracle.lab.integration;
 
-import static dev.coracle.examples.TillParticipant.PATIENCE;
+import static dev.coracle.lab.integration.TillParticipant.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -21,9 +21,9 @@ import dev.coracle.entities.ParkedWork;
 import dev.coracle.entities.Refusal;
 import dev.coracle.entities.TaskAttempt;
 import dev.coracle.entities.TestEntities;
-import dev.coracle.examples.Orders.V1;
-import dev.coracle.examples.Orders.V2;
-import dev.coracle.examples.Orders.V3;
+import dev.coracle.lab.integration.Orders.V1;
+import dev.coracle.lab.integration.Orders.V2;
+import dev.coracle.lab.integration.Orders.V3;
 import dev.coracle.server.testing.NeedsReleases;
 import dev.coracle.server.testing.Released;
 import dev.coracle.testsupport.Await;

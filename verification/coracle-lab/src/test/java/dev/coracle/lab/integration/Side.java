@@ -1,4 +1,4 @@
-package dev.coracle.examples;
+package dev.coracle.lab.integration;
 
 import java.io.BufferedReader;
 import java.io.InputStreamReader;

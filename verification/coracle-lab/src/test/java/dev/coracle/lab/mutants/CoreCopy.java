@@ -1,4 +1,4 @@
-package dev.coracle.sim.mutants;
+package dev.coracle.lab.mutants;
 
 import dev.coracle.testsupport.mutants.MutatingClassLoader;
 import java.nio.file.Path;
@@ -13,7 +13,8 @@ final class CoreCopy extends MutatingClassLoader {
     static final Path SIM_TESTS = testClasses("sim");
 
     private static final List<Path> FOLDERS = Stream.concat(
-                    mainClasses("core", "codec", "node", "sim").stream(), Stream.of(CORE_TESTS, NODE_TESTS, SIM_TESTS))
+                    mainClasses("core", "codec", "node", "sim", "lab").stream(),
+                    Stream.of(CORE_TESTS, NODE_TESTS, SIM_TESTS, testClasses("lab")))
             .toList();
 
     static {

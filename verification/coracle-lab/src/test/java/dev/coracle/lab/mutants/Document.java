@@ -1,12 +1,12 @@
-package dev.coracle.sim.mutants;
+package dev.coracle.lab.mutants;
 
 import dev.coracle.testsupport.mutants.Mutant;
 import java.nio.file.Path;
 import java.util.Map;
 
-/** The report of {@link PlantedBugsTest}, in {@code testing/coracle-sim/target/planted-bugs.md}. */
+/** The report of {@link PlantedBugsTest}, in {@code verification/coracle-lab/target/planted-bugs.md}. */
 final class Document {
-    static final Path FILE = CoreCopy.root().resolve("testing/coracle-sim/target/planted-bugs.md");
+    static final Path FILE = CoreCopy.root().resolve("verification/coracle-lab/target/planted-bugs.md");
 
     private static final String HEAD = """
             # Planted bugs

@@ -1,4 +1,4 @@
-package dev.coracle.sim.mutants;
+package dev.coracle.lab.mutants;
 
 import java.util.Optional;
 

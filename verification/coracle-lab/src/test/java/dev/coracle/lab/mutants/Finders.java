@@ -1,4 +1,4 @@
-package dev.coracle.sim.mutants;
+package dev.coracle.lab.mutants;
 
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -26,7 +26,9 @@ final class Finders {
     private static List<Kind> kinds() {
         List<Kind> kinds = new ArrayList<>();
         kinds.add(new Kind(
-                Scripts.own(), "`testing/coracle-sim/src/test/resources/scripts`, in the order of their names", CORE));
+                Scripts.own(),
+                "`verification/coracle-lab/src/test/resources/scripts`, in the order of their names",
+                CORE));
         kinds.add(new Kind(
                 Seeds.randomClusters(SEEDS), "`RandomCluster`: cores under random trouble, seeds 1 to " + SEEDS, CORE));
         kinds.add(new Kind(

@@ -1,4 +1,4 @@
-package dev.coracle.sim.mutants;
+package dev.coracle.lab.mutants;
 
 import dev.coracle.testsupport.mutants.Mutant;
 import java.util.LinkedHashMap;

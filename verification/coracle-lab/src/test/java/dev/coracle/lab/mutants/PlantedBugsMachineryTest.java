@@ -1,4 +1,4 @@
-package dev.coracle.sim.mutants;
+package dev.coracle.lab.mutants;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -102,7 +102,7 @@ class PlantedBugsMachineryTest {
     @Test
     void aCopyOfTheCoreSharesNoClassWithTheTest() throws Exception {
         try (CoreCopy core = new CoreCopy(Map.of())) {
-            for (String name : List.of("dev.coracle.raft.RawNode", "dev.coracle.sim.script.Conformance")) {
+            for (String name : List.of("dev.coracle.raft.RawNode", "dev.coracle.lab.script.Conformance")) {
                 assertThat(core.loadClass(name)).isNotSameAs(Class.forName(name));
                 assertThat(core.loadClass(name).getClassLoader()).isSameAs(core);
             }

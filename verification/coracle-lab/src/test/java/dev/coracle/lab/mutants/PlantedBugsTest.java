@@ -1,4 +1,4 @@
-package dev.coracle.sim.mutants;
+package dev.coracle.lab.mutants;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -38,7 +38,7 @@ class PlantedBugsTest {
     /** A bug that makes a finder run for ever fails after this long; its thread is lost. At the lowest priority, a sound run can take many minutes. */
     private static final long LIMIT_MINUTES = 45;
 
-    private static final MutantDetectionHints KNOWN = new MutantDetectionHints("sim");
+    private static final MutantDetectionHints KNOWN = new MutantDetectionHints("lab");
     private static final Map<Mutant, Future<Map<String, String>>> HUNTS = new LinkedHashMap<>();
     private static final Map<Mutants.Scope, Future<Map<String, String>>> CONTROLS = new EnumMap<>(Mutants.Scope.class);
     private static final Map<Mutant, Map<String, String>> FOUND = new HashMap<>();

@@ -1,4 +1,4 @@
-package dev.coracle.sim.mutants;
+package dev.coracle.lab.mutants;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -18,7 +18,7 @@ record Scripts(Path folder) implements Finder {
     private static final int SOME_FAILED = 1;
 
     static Scripts own() {
-        return new Scripts(CoreCopy.root().resolve("testing/coracle-sim/src/test/resources/scripts"));
+        return new Scripts(CoreCopy.root().resolve("verification/coracle-lab/src/test/resources/scripts"));
     }
 
     @Override
@@ -48,7 +48,7 @@ record Scripts(Path folder) implements Finder {
         for (Path script : scripts) {
             ByteArrayOutputStream report = new ByteArrayOutputStream();
             Object status =
-                    core.call("sim.script.Conformance", "run", List.of(script), new PrintStream(report, false, UTF_8));
+                    core.call("lab.script.Conformance", "run", List.of(script), new PrintStream(report, false, UTF_8));
             if (status.equals(SOME_FAILED)) {
                 return Optional.of(nameOf(script));
             }

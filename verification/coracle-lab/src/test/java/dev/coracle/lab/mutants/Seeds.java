@@ -1,4 +1,4 @@
-package dev.coracle.sim.mutants;
+package dev.coracle.lab.mutants;
 
 import java.util.Optional;
 
@@ -16,7 +16,7 @@ record Seeds(String name, String className, int seeds) implements Finder {
 
     /** Clusters of whole nodes under every fault of the simulated world, which are asked what they answered. */
     static Seeds faultyNodes(int seeds) {
-        return new Seeds("simulated nodes", "sim.mutants.FaultWorld", seeds);
+        return new Seeds("simulated nodes", "lab.mutants.FaultWorld", seeds);
     }
 
     @Override

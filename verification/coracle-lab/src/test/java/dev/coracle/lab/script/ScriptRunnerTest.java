@@ -1,4 +1,4 @@
-package dev.coracle.sim.script;
+package dev.coracle.lab.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,10 +1,10 @@
-package dev.coracle.cli.torture;
+package dev.coracle.lab.torture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import dev.coracle.cli.torture.FaultSchedule.Move;
-import dev.coracle.cli.torture.FaultSchedule.Step;
+import dev.coracle.lab.torture.FaultSchedule.Move;
+import dev.coracle.lab.torture.FaultSchedule.Step;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.EnumSet;

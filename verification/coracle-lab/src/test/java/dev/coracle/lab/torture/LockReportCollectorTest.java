@@ -1,8 +1,8 @@
-package dev.coracle.cli.torture;
+package dev.coracle.lab.torture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.cli.torture.ClusterTortureRun.Check;
+import dev.coracle.lab.torture.ClusterTortureRun.Check;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;

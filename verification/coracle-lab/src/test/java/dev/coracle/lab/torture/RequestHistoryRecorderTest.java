@@ -1,9 +1,9 @@
-package dev.coracle.cli.torture;
+package dev.coracle.lab.torture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.cli.torture.RequestHistoryRecorder.OnceWrite;
 import dev.coracle.examples.demo.MemstoreHttpClient.Answer;
+import dev.coracle.lab.torture.RequestHistoryRecorder.OnceWrite;
 import dev.coracle.testkit.history.KeyValueMap;
 import dev.coracle.testkit.history.LinearizabilityChecker;
 import dev.coracle.testkit.history.Outcome;

@@ -1,4 +1,4 @@
-package dev.coracle.cli.violating;
+package dev.coracle.lab.violating;
 
 /** Stands for an entry point. */
 public interface Raft {}

@@ -1,4 +1,4 @@
-package dev.coracle.cli.violating;
+package dev.coracle.lab.violating;
 
 import java.util.Timer;
 import java.util.concurrent.Executor;

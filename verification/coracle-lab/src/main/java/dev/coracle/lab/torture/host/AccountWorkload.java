@@ -1,9 +1,9 @@
-package dev.coracle.cli.torture.host;
+package dev.coracle.lab.torture.host;
 
 import dev.coracle.HostClient;
 import dev.coracle.Shards;
-import dev.coracle.cli.torture.host.AccountStateMachine.Request;
 import dev.coracle.effects.Once;
+import dev.coracle.lab.torture.host.AccountStateMachine.Request;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,4 +1,4 @@
-package dev.coracle.cli.torture.host;
+package dev.coracle.lab.torture.host;
 
 import dev.coracle.node.StorageObserver;
 import java.io.IOException;

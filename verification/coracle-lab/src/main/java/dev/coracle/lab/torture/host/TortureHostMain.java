@@ -1,4 +1,4 @@
-package dev.coracle.cli.torture.host;
+package dev.coracle.lab.torture.host;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

@@ -1,5 +1,5 @@
 /** The program that {@code torture --hosts} runs in each process: a host with a sharded key-value map. */
 @NullMarked
-package dev.coracle.cli.torture.host;
+package dev.coracle.lab.torture.host;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,4 @@
-package dev.coracle.cli.violating.node;
+package dev.coracle.lab.violating.node;
 
 public class RaftNode {
     public void run() {}

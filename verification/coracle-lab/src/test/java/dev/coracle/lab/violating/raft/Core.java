@@ -1,6 +1,6 @@
-package dev.coracle.cli.violating.raft;
+package dev.coracle.lab.violating.raft;
 
-import dev.coracle.cli.violating.node.RaftNode;
+import dev.coracle.lab.violating.node.RaftNode;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Random;

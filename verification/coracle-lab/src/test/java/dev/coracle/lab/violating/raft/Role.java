@@ -1,4 +1,4 @@
-package dev.coracle.cli.violating.raft;
+package dev.coracle.lab.violating.raft;
 
 abstract class Role {
     static class Follower extends Role {}

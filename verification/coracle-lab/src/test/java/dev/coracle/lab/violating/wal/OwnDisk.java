@@ -1,7 +1,7 @@
-package dev.coracle.cli.violating.wal;
+package dev.coracle.lab.violating.wal;
 
-import dev.coracle.cli.violating.node.Disk;
-import dev.coracle.cli.violating.node.RaftNode;
+import dev.coracle.lab.violating.node.Disk;
+import dev.coracle.lab.violating.node.RaftNode;
 import java.util.function.Supplier;
 
 class OwnDisk implements Disk {

@@ -1,4 +1,4 @@
-package dev.coracle.cli.violating.internal.member;
+package dev.coracle.lab.violating.internal.member;
 
 /** Stands for a class of the last package. */
 public interface Engine {}

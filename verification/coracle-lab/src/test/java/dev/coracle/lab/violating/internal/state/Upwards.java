@@ -1,7 +1,7 @@
-package dev.coracle.cli.violating.internal.state;
+package dev.coracle.lab.violating.internal.state;
 
-import dev.coracle.cli.violating.Raft;
-import dev.coracle.cli.violating.internal.member.Engine;
+import dev.coracle.lab.violating.Raft;
+import dev.coracle.lab.violating.internal.member.Engine;
 
 /** Breaks the order of the packages. */
 interface Upwards {
