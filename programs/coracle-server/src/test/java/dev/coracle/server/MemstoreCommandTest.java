@@ -96,6 +96,30 @@ class MemstoreCommandTest {
     }
 
     @Test
+    void durationsOfHoursNeedAUnit() throws IOException {
+        for (String key : List.of("backup_every", "remove_lost_after")) {
+            assertThat(run("--raft-addr", "127.0.0.1:8", "--" + key.replace('_', '-'), "24"))
+                    .isEqualTo(2);
+            assertThat(err.toString()).contains("must have a unit");
+            Path file = Files.writeString(folder.resolve("member.toml"), "[memstore]\n" + key + " = 24\n");
+            assertThat(run("--raft-addr", "127.0.0.1:8", "--config", file.toString()))
+                    .isNotZero();
+            assertThat(err.toString()).contains("must have a unit");
+        }
+    }
+
+    @Test
+    void aMissingTlsFileIsAFailureThatSupervisorsRetry() {
+        assertThat(run(
+                        "--raft-addr",
+                        "127.0.0.1:8",
+                        "--tls-file",
+                        folder.resolve("late.pem").toString()))
+                .isEqualTo(1);
+        assertThat(err.toString()).contains("--tls-file: ", "late.pem");
+    }
+
+    @Test
     void textsNameWhatWasTyped() throws IOException {
         String data = folder.resolve("data").toString();
         assertThat(run("--raft-addr", "0.0.0.0:8", "--data-dir", data)).isEqualTo(2);

@@ -126,7 +126,7 @@ public abstract class MemberOptions {
     @Option(
             names = "--backup-every",
             paramLabel = "DURATION",
-            converter = DurationConverter.class,
+            converter = DurationConverter.WithUnit.class,
             description = "The interval between scheduled backups, such as 24h; default: no backups.")
     private @Nullable Duration backupEvery;
 
@@ -195,7 +195,7 @@ public abstract class MemberOptions {
     @Option(
             names = "--remove-lost-after",
             paramLabel = "DURATION",
-            converter = DurationConverter.class,
+            converter = DurationConverter.WithUnit.class,
             description = "Permanently removes a member that has been unreachable for this long; default: never.")
     private @Nullable Duration removeLostAfter;
 
@@ -371,8 +371,12 @@ public abstract class MemberOptions {
         try {
             return authorities == null ? TlsFiles.shared(tlsFile) : TlsFiles.of(tlsFile, tlsFile, authorities);
         } catch (IllegalArgumentException e) {
-            throw new IllegalArgumentException(
-                    String.valueOf(e.getMessage()).replaceFirst("^tlsFile", "--tls-file"), e);
+            String message = String.valueOf(e.getMessage()).replaceFirst("^tlsFile", "--tls-file");
+            // An agent or a mount may still deliver the file, and supervisors do not restart after invalid arguments.
+            if (e.getCause() instanceof IOException) {
+                throw new IOException(message, e);
+            }
+            throw new IllegalArgumentException(message, e);
         }
     }
 
