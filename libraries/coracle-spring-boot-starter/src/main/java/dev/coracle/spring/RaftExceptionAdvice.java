@@ -20,7 +20,6 @@ import org.springframework.http.ProblemDetail;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.ControllerAdvice;
 import org.springframework.web.bind.annotation.ExceptionHandler;
-import org.springframework.web.context.request.async.AsyncRequestTimeoutException;
 
 /**
  * Turns a {@link RaftException} from a controller into a problem detail (RFC 9457) that tells the caller the outcome
@@ -88,18 +87,6 @@ class RaftExceptionAdvice {
             answer.header(HttpHeaders.RETRY_AFTER, RETRY_AFTER_SECONDS);
         }
         return answer.body(problem);
-    }
-
-    /**
-     * Replaces Spring's status 503 for a future that outlasts the web server's timeout, such as a long wait for an
-     * entity. The response has no body, because a stream may already have begun.
-     */
-    @ExceptionHandler(AsyncRequestTimeoutException.class)
-    ResponseEntity<Void> answerTimeout(Exception thrown, HttpMethod method) throws Exception {
-        if (!(thrown instanceof AsyncRequestTimeoutException) || RequestIdempotency.isIdempotent(method)) {
-            throw thrown;
-        }
-        return ResponseEntity.status(HttpStatus.GATEWAY_TIMEOUT).build();
     }
 
     /**

@@ -64,6 +64,15 @@ class RaftWebAutoConfiguration {
     }
 
     @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(name = "org.springframework.web.servlet.config.annotation.WebMvcConfigurer")
+    static class WithMvc {
+        @Bean
+        AsyncTimeoutStatusConfigurer coracleAsyncTimeoutStatus() {
+            return new AsyncTimeoutStatusConfigurer();
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(name = EntityGroupTypes.TYPE_CLASS)
     static class WithEntities {
         @Bean

@@ -17,11 +17,8 @@ import dev.coracle.entities.Command;
 import dev.coracle.entities.Entity;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.TestEntities;
-import jakarta.servlet.AsyncEvent;
-import jakarta.servlet.AsyncListener;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -30,7 +27,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatus;
-import org.springframework.mock.web.MockAsyncContext;
 import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.mock.web.MockHttpServletResponse;
 import org.springframework.test.web.servlet.MockMvc;
@@ -135,11 +131,6 @@ class RaftExceptionAdviceTest {
             return paid.join();
         }
 
-        @RequestMapping("/slow")
-        CompletableFuture<Long> slow() {
-            return new CompletableFuture<>();
-        }
-
         @GetMapping("/own")
         long own() {
             try {
@@ -178,27 +169,18 @@ class RaftExceptionAdviceTest {
     @ParameterizedTest
     @CsvSource({"POST,,504", "PATCH,,504", "POST,' ',504", "POST,order-1,503", "PUT,,503", "DELETE,,503", "GET,,503"})
     void onlyAnIdempotentRequestIsInvitedToRetry(String method, String key, int status) throws Exception {
-        Function<String, RequestBuilder> requestTo = path -> servlets -> {
-            MockHttpServletRequest request = get(path).buildRequest(servlets);
+        RequestBuilder checkout = servlets -> {
+            MockHttpServletRequest request = get("/checkout").buildRequest(servlets);
             request.setMethod(method);
             if (key != null) {
                 request.addHeader("Idempotency-Key", key);
             }
             return request;
         };
-        MockHttpServletResponse failed =
-                web.perform(requestTo.apply("/checkout")).andReturn().getResponse();
+        MockHttpServletResponse failed = web.perform(checkout).andReturn().getResponse();
         assertThat(failed.getStatus()).isEqualTo(status);
         assertThat(failed.getContentAsString()).contains("\"status\":" + status);
         assertThat(failed.containsHeader(HttpHeaders.RETRY_AFTER)).isEqualTo(status == 503);
-
-        MvcResult slow = web.perform(requestTo.apply("/slow")).andReturn();
-        MockAsyncContext async = (MockAsyncContext) slow.getRequest().getAsyncContext();
-        for (AsyncListener listener : async.getListeners()) {
-            listener.onTimeout(new AsyncEvent(async));
-        }
-        assertThat(web.perform(asyncDispatch(slow)).andReturn().getResponse().getStatus())
-                .isEqualTo(status);
     }
 
     @Test
