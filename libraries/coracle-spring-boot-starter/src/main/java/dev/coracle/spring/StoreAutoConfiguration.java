@@ -106,7 +106,7 @@ public class StoreAutoConfiguration {
                     });
                 }
                 Store store = builder.start(member -> {
-                    member.applicationRunning(false).insecure(isInsecure(properties, environment));
+                    member.applicationRunning(false).insecure(isInsecure(environment));
                     properties.applyTo(member, ConfigurableRaftGroup.STORE);
                     beans.getBeanProvider(BackupTarget.class).ifAvailable(member::backupTarget);
                     beans.getBeanProvider(RequestObserver.class).ifUnique(member::requestObserver);
@@ -124,12 +124,11 @@ public class StoreAutoConfiguration {
     }
 
     /** Returns the store's own {@code insecure} property if it is set, and otherwise that of the whole process. */
-    static boolean isInsecure(RaftProperties store, Environment environment) {
-        return store.insecure() != null
-                ? store.insecure()
-                : Binder.get(environment)
-                        .bind(ConfigurableRaftGroup.APPLICATION.nameOf("insecure"), Boolean.class)
-                        .orElse(false);
+    static boolean isInsecure(Environment environment) {
+        Binder binder = Binder.get(environment);
+        return binder.bind(ConfigurableRaftGroup.STORE.nameOf("insecure"), Boolean.class)
+                .orElseGet(() -> binder.bind(ConfigurableRaftGroup.APPLICATION.nameOf("insecure"), Boolean.class)
+                        .orElse(false));
     }
 
     /**

@@ -138,14 +138,6 @@ record UnusedPropertyDetector(
 
     private String ofStore(String setting) {
         if (!parts.store()) {
-            if ((setting.equals("ssl") || setting.equals("tlsFile"))
-                    && (parts.host() || parts.member())
-                    && !beans.getBean(RaftProperties.class).hasTls()) {
-                return " without a store, so the Raft port is open without TLS. Set "
-                        + ConfigurableRaftGroup.APPLICATION.nameOf(
-                                setting.equals("ssl") ? RaftProperties.Ssl.BUNDLE : setting)
-                        + " instead";
-            }
             return ": the starter opens no store. That needs the dependency coracle-store, and no Store bean";
         }
         if (setting.equals("applicationName") || setting.equals("acceptCodecShape")) {

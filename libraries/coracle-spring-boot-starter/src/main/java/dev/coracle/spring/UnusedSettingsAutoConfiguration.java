@@ -8,12 +8,14 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
 
-/**
- * Logs warnings for Coracle properties and beans that have no effect. These are only warnings, so that existing
- * applications with such settings keep starting.
- */
+/** Logs warnings for Coracle properties and beans that have no effect. An ignored TLS or backup property is an error. */
 @AutoConfiguration
 class UnusedSettingsAutoConfiguration {
+    @Bean
+    static IgnoredPropertyGuard coracleIgnoredProperties(Environment environment) {
+        return new IgnoredPropertyGuard(environment);
+    }
+
     @Bean
     SmartInitializingSingleton coracleUnusedSettings(ConfigurableListableBeanFactory beans, Environment environment) {
         return () -> {

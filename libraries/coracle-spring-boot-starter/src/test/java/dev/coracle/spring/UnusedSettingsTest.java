@@ -48,6 +48,8 @@ import org.springframework.test.util.ReflectionTestUtils;
 class UnusedSettingsTest {
     private static final GroupType<Long, Long, Sum> CARTS =
             GroupType.of("carts", group -> new Sum(), Codec.int64(), Codec.int64());
+    private static final Path TLS_FILE =
+            Path.of("../../libraries/coracle-framework/src/test/resources/tls/shared-old.pem");
     private static final String OWN =
             "raft-address=127.0.0.1:0 in-memory=true segment-bytes=1MB tick-interval=20ms request-timeout=30s";
 
@@ -339,29 +341,58 @@ class UnusedSettingsTest {
                 });
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            STORE        | tls-file=a                         | Rename it to coracle.store.tls-file
+            STORE        | ssl.bundle=a insecure=true         | Rename it to coracle.store.ssl.bundle
+            STORE        | certificate-roles=true             | Rename it to coracle.store.certificate-roles
+            STORE        | backup.every=24h                   | Rename it to coracle.store.backup.every
+            STORE        | backup.keep=30 store.backup.keep=3 | Rename it to coracle.store.backup.keep
+            STORE_CLIENT | tls-file=a                         | Rename it to coracle.store.tls-file
+            STORE_CLIENT | store.backup.every=24h             | Set it on the members
+            CLIENT       | backup.directory=a                 | the starter runs no member
+            MEMBER       | tls-file=a store.raft-address=a:1  | Also set coracle.store.tls-file
+            MEMBER       | backup.every=24h store.raft-address=a:1 | Also set coracle.store.backup.every
+            """)
+    void anIgnoredTlsOrBackupPropertyFailsTheStart(Shape shape, String properties, String advice) {
+        with(shape, properties).run(context -> assertThat(context).getFailure().hasMessageContaining(advice));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            STORE  | tls-file=TLS store.tls-file=TLS backup.every=0
+            STORE  | tls-file=TLS enabled=false
+            CLIENT | tls-file=TLS certificate-roles=true
+            MEMBER | tls-file=TLS insecure=true store.raft-address=127.0.0.1:0 store.in-memory=true
+            """)
+    void aTlsOrBackupPropertyThatLeavesNothingUnprotectedIsAccepted(Shape shape, String properties) {
+        with(shape, properties.replace("TLS", TLS_FILE.toString()))
+                .run(context -> assertThat(context).hasNotFailed());
+    }
+
+    private static ApplicationContextRunner with(Shape shape, String properties) {
+        return shape.application().withPropertyValues(("coracle." + properties.replace(" ", " coracle.")).split(" "));
+    }
+
     @Test
-    @Tag("slow")
-    void theStoresTlsPropertyWithoutAStoreWarnsThatThePortIsOpen() {
-        Shape.TYPES_ON_HOST
-                .application()
+    void theStoresTlsPropertyWithoutAStoreFailsTheStart() {
+        with(Shape.TYPES_ON_HOST, "store.ssl.bundle=cluster")
                 .withClassLoader(new FilteredClassLoader("dev.coracle.store"))
-                .withPropertyValues("coracle.store.ssl.bundle=cluster")
-                .run(context -> assertThat(warnings.lines.toString())
-                        .contains("the Raft port is open without TLS. Set coracle.ssl.bundle instead"));
+                .run(context ->
+                        assertThat(context).getFailure().hasMessageContaining("Rename it to coracle.ssl.bundle"));
     }
 
     @ParameterizedTest
     @Tag("slow")
     @CsvSource({"MEMBER", "TYPES_ON_HOST"})
     void theTlsFileSecuresThePort(Shape shape) {
-        Path file = Path.of("../../libraries/coracle-framework/src/test/resources/tls/shared-old.pem");
         String address = Ports.address();
-        var application =
-                shape.application().withPropertyValues("coracle.tls-file=" + file, "coracle.raft-address=" + address);
+        var application = shape.application()
+                .withPropertyValues("coracle.tls-file=" + TLS_FILE, "coracle.raft-address=" + address);
         application.run(context -> {
             assertThat(context).hasNotFailed();
             try (ClusterClient client =
-                    ClusterClient.builder().addresses(address).tlsFile(file).open()) {
+                    ClusterClient.builder().addresses(address).tlsFile(TLS_FILE).open()) {
                 // A JVM's first TLS handshake can exceed the fixed timeout of the client's first probe.
                 Await.untilAsserted(() -> assertThat(client.status())
                         .succeedsWithin(Await.TIMEOUT)
