@@ -375,7 +375,8 @@ public final class ClusterCommand implements Runnable {
                         .getOut()
                         .println(
                                 "warning: with --publish, the tasks of any restored entities run as soon as the host starts,"
-                                        + " and may repeat payments or other external calls");
+                                        + " and may repeat payments or other external calls. Only a running host can count them;"
+                                        + " to see their number first, restore without --publish, and run `cluster effects`");
             }
             spec.commandLine()
                     .getOut()

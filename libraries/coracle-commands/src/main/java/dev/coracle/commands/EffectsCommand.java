@@ -71,7 +71,7 @@ final class EffectsCommand extends MembershipCommands.Operation {
     @Mixin
     private GroupFilterOption groups;
 
-    private long releasedTasks;
+    private final GroupReleaser releaser = new GroupReleaser();
 
     @Override
     int run(ClusterClient client, PrintWriter out) throws IOException {
@@ -107,9 +107,7 @@ final class EffectsCommand extends MembershipCommands.Operation {
                         groups.isGiven(),
                         last,
                         line -> out.println(TerminalText.escape(group + ": " + line))));
-        if (releasedTasks > 0) {
-            out.println("in all groups, " + tasksWillStart(releasedTasks));
-        }
+        releaser.printTotal(out);
         return status;
     }
 
@@ -207,7 +205,7 @@ final class EffectsCommand extends MembershipCommands.Operation {
             ClusterConnectionOptions.await(effects.acceptGap(recipient));
         }
         if (release) {
-            release(effects, isNamed, lines);
+            releaser.release(effects, isNamed, lines);
         }
         EffectsStatus status = ClusterConnectionOptions.await(effects.status());
         if (status.usage().isEmpty()) {
@@ -254,23 +252,6 @@ final class EffectsCommand extends MembershipCommands.Operation {
                 || recipient != null
                 || release
                 || (status.parked() == 0 && status.backlogs().stream().noneMatch(backlog -> fails(backlog, status)));
-    }
-
-    private void release(EffectsControl effects, boolean isNamed, Consumer<String> lines) {
-        EffectsStatus before = ClusterConnectionOptions.await(effects.status());
-        if (before.copyHeld() && !isNamed) {
-            lines.accept("not released, because it is a copy; to activate it, name it with --group");
-            return;
-        }
-        ClusterConnectionOptions.await(effects.releasePublishers());
-        if (before.publishersHeld()) {
-            releasedTasks += before.tasks();
-            lines.accept("released; " + tasksWillStart(before.tasks()));
-        }
-    }
-
-    private static String tasksWillStart(long count) {
-        return count + (count == 1 ? " task" : " tasks") + " will start";
     }
 
     /**

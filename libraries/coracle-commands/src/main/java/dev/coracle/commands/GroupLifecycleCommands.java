@@ -10,6 +10,7 @@ import java.io.InputStream;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -145,7 +146,7 @@ final class GroupLifecycleCommands {
                             + (chosen.isEmpty() ? "every group that the backup has" : String.join(", ", chosen))));
                     ConfirmationPrompt.allowCancel(out, yes);
                 }
-                List<String> restored = hosts.restore(options.publishes() ? restore.publishing() : restore);
+                List<String> restored = hosts.restore(restore);
                 out.println("restored: "
                         + (restored.size() > MAX_NAMES ? restored.size() + " groups" : String.join(", ", restored))
                         + "; `cluster placement` shows when they have all their replicas");
@@ -154,12 +155,30 @@ final class GroupLifecycleCommands {
                             "warning: if the replaced store had revisions of 16 digits, its fencing tokens have now"
                                     + " decreased. In that case, reset the last token in each resource that checks them, and restart etcd's clients");
                 }
-
+                boolean succeeded = !options.publishes() || release(hosts, restored, out);
                 EffectsCommand.warnOfGaps(hosts, out);
-                return 0;
+                return succeeded ? 0 : 1;
             } catch (IOException e) {
                 throw in.failure(e);
             }
+        }
+
+        /** Releases the groups once they run, because only then can they count their tasks. Returns false on a failure. */
+        private boolean release(HostClient hosts, List<String> restored, PrintWriter out) {
+            GroupReleaser releaser = new GroupReleaser();
+            boolean succeeded = true;
+            for (String group : restored) {
+                Consumer<String> lines = line -> out.println(TerminalText.escape(group + ": " + line));
+                try {
+                    releaser.release(hosts.effects(group), name != null || !groups.isEmpty(), lines);
+                } catch (CommandFailedException e) {
+                    lines.accept("restored, but perhaps not released; run `cluster effects --release --group " + group
+                            + "`: " + e.getMessage());
+                    succeeded = false;
+                }
+            }
+            releaser.printTotal(out);
+            return succeeded;
         }
 
         private GroupRestore ofHosts(InputStream in) {

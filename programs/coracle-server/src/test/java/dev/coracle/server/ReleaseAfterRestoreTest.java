@@ -94,12 +94,15 @@ class ReleaseAfterRestoreTest {
             awaitTasks(host, "orders/0");
             assertThat(status(host, "monday").copyHeld()).isTrue();
 
-            run("restore-groups", backup, "--replace", "--yes", "--publish", at);
+            assertThat(run("restore-groups", backup, "--replace", "--yes", "--publish", at))
+                    .contains(
+                            "orders/0: released; 2 tasks will start", "monday: not released", "in all groups, 2 tasks");
             awaitTasks(host, "orders/0");
             assertThat(status(host, "monday").copyHeld()).isTrue();
             assertThat(charges).hasSize(4);
 
-            run("restore-groups", backup, "--replace", "--yes", "--publish", "--group=monday", at);
+            assertThat(run("restore-groups", backup, "--replace", "--yes", "--publish", "--group=monday", at))
+                    .contains("monday: released; 2 tasks will start");
             awaitTasks(host, "monday");
             assertThat(charges).hasSize(6);
         }
