@@ -1,6 +1,7 @@
 package dev.coracle;
 
 import dev.coracle.effects.EffectsControl;
+import dev.coracle.internal.backup.DirectoryBackupTarget;
 import dev.coracle.internal.base.AddressValidator;
 import dev.coracle.internal.client.BackupReceiver;
 import dev.coracle.internal.client.ClientRequestRouteProvider;
@@ -16,6 +17,8 @@ import dev.coracle.internal.world.World;
 import io.grpc.ChannelCredentials;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -209,6 +212,20 @@ public final class ClusterClient implements AutoCloseable {
      */
     public void backup(OutputStream out) throws IOException {
         BackupReceiver.receive(calls, out);
+    }
+
+    /**
+     * Writes a backup of the cluster to a new file that only its owner can read. The file appears only when it is
+     * complete and durable. See {@link #backup(OutputStream)}.
+     *
+     * @throws IOException if the file exists or cannot be written, or if no member provides a backup
+     */
+    public void backup(Path file) throws IOException {
+        if (Files.exists(file)) {
+            throw new FileAlreadyExistsException(file.toString());
+        }
+        Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent());
+        new DirectoryBackupTarget(directory, () -> -1, 0).store(String.valueOf(file.getFileName()), this::backup);
     }
 
     /**

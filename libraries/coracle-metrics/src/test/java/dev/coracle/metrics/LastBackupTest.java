@@ -9,13 +9,16 @@ import dev.coracle.HostClient;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.RaftHost;
+import dev.coracle.StoppedMember;
 import dev.coracle.testsupport.Await;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -78,6 +81,26 @@ class LastBackupTest {
                             .body())
                     .contains("\"events\"")
                     .doesNotContain("is a voter at");
+        }
+    }
+
+    @Test
+    void aBackupFileIsPrivateAndNeverOverwritten() throws Exception {
+        Path file = folder.resolve("monday.backup");
+        try (var member = member("1").start();
+                ClusterClient client = ClusterClient.builder()
+                        .addresses(member.raftAddress())
+                        .requestTimeout(Duration.ofSeconds(30))
+                        .open()) {
+            client.backup(file);
+            assertThatIOException().isThrownBy(() -> client.backup(file));
+            Await.untilAsserted(() -> assertThat(member.lastBackup()).isPresent());
+        }
+        if (file.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+            assertThat(Files.getPosixFilePermissions(file)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
+        }
+        try (var in = Files.newInputStream(file)) {
+            StoppedMember.restore(in, folder.resolve("restored"));
         }
     }
 
