@@ -67,6 +67,7 @@
     <!-- What the command line ships. The libraries have older versions, because they must also work with Spring Boot 3. -->
     <cli.grpc.version>1.86.0</cli.grpc.version>
     <cli.netty.version>4.2.22.Final</cli.netty.version>
+    <cli.micrometer.version>1.16.9</cli.micrometer.version>
     <!-- The older line, which members must bear beside them. -->
     <netty41.version>4.1.141.Final</netty41.version>
     <!-- That of gRPC, which brings it at run time. Use only what Gson 2.10 has, as gRPC 1.60 brings that version. -->

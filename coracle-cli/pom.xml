@@ -12,6 +12,7 @@
   <properties>
     <grpc.version>${cli.grpc.version}</grpc.version>
     <netty.version>${cli.netty.version}</netty.version>
+    <micrometer.version>${cli.micrometer.version}</micrometer.version>
     <coracle.test.forks>${coracle.test.forks.alone}</coracle.test.forks>
   </properties>
   <dependencyManagement>
