@@ -54,7 +54,10 @@ import org.slf4j.LoggerFactory;
  * of the number of groups. This class is thread-safe.
  *
  * <pre>{@code
- * try (HostClient hosts = HostClient.builder().addresses("10.0.0.1:60061", "10.0.0.2:60061").open()) {
+ * try (HostClient hosts = HostClient.builder()
+ *         .addresses("10.0.0.1:60061", "10.0.0.2:60061")
+ *         .tlsFile(Path.of("cluster.pem"))
+ *         .open()) {
  *     long items = hosts.shards("carts", COUNTER).of("alice").propose(1L).join();
  * }
  * }</pre>

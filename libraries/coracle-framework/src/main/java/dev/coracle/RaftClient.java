@@ -51,6 +51,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>{@code
  * try (RaftClient<String, Long> client = RaftClient.builder(Codec.utf8(), Codec.int64())
  *         .addresses("10.0.0.1:60061", "10.0.0.2:60061")
+ *         .tlsFile(Path.of("cluster.pem"))
  *         .open()) {
  *     long line = client.propose("hello").join();
  * }
