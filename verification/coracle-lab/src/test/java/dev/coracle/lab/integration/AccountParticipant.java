@@ -168,7 +168,7 @@ public final class AccountParticipant implements Side, AutoCloseable {
         if (hasTasks) {
             DepositTask.addHandler(builder, taskKeysByAccount::put);
         }
-        hostsByAddress.put(address, (join.isEmpty() ? builder : builder.join(join)).start(Till.world(aheadMillis)));
+        hostsByAddress.put(address, Till.start(join.isEmpty() ? builder : builder.join(join), aheadMillis));
     }
 
     /** Each amount is a power of two, so a balance tells which of the timers and messages have run. */

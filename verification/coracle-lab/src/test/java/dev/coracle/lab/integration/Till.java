@@ -4,6 +4,8 @@ import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
 import dev.coracle.EntryInfo;
 import dev.coracle.GroupType;
+import dev.coracle.RaftHost;
+import dev.coracle.RaftHostBuilder;
 import dev.coracle.effects.ActiveStateMachine;
 import dev.coracle.effects.ActiveValueStateMachine;
 import dev.coracle.effects.Effects;
@@ -14,8 +16,11 @@ import dev.coracle.effects.Topic;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.rocksdb.RocksDbStateMachine;
+import java.lang.reflect.RecordComponent;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -82,10 +87,30 @@ interface Till extends ActiveStateMachine<String, Long> {
     /** The real world with a calendar that is ahead of the system's. */
     static World world(long aheadMillis) {
         World real = World.real();
-        Clock clock = new Clock() {
+        return new World(ahead(real.clock(), aheadMillis), real.disk(), real.random(), real.threads(), real.networks());
+    }
+
+    /** Starts a host whose wall clock is ahead, also on the jars of a release that has its {@code World} elsewhere. */
+    static RaftHost start(RaftHostBuilder builder, long aheadMillis) throws Exception {
+        if (Till.class.getResource("/dev/coracle/World.class") == null) {
+            return builder.start(world(aheadMillis));
+        }
+        Class<?> type = Class.forName("dev.coracle.World");
+        Object real = type.getMethod("real").invoke(null);
+        List<Object> parts = new ArrayList<>();
+        for (RecordComponent component : type.getRecordComponents()) {
+            Object part = component.getAccessor().invoke(real);
+            parts.add(part instanceof Clock clock ? ahead(clock, aheadMillis) : part);
+        }
+        Object world = type.getConstructors()[0].newInstance(parts.toArray());
+        return (RaftHost) RaftHostBuilder.class.getMethod("start", type).invoke(builder, world);
+    }
+
+    private static Clock ahead(Clock real, long aheadMillis) {
+        return new Clock() {
             @Override
             public long nanoTime() {
-                return real.clock().nanoTime();
+                return real.nanoTime();
             }
 
             @Override
@@ -93,7 +118,6 @@ interface Till extends ActiveStateMachine<String, Long> {
                 return real.timeMillis() + aheadMillis;
             }
         };
-        return new World(clock, real.disk(), real.random(), real.threads(), real.networks());
     }
 
     static GroupType<String, Long, Till> typeOf(String group) {

@@ -132,7 +132,7 @@ public final class TillParticipant implements Side, AutoCloseable {
         if (aheadMillis > 0) {
             builder.group("future", Till.TILL);
         }
-        return (join.isEmpty() ? builder : builder.join(join)).start(Till.world(aheadMillis));
+        return Till.start(join.isEmpty() ? builder : builder.join(join), aheadMillis);
     }
 
     private Raft<String, Long, Till> replica(String address, String group) {
