@@ -271,8 +271,7 @@ public final class ClusterClient implements AutoCloseable {
 
     /**
      * Returns the kind of application that the cluster runs, as reported in the last response to {@link #members} or
-     * {@link #status}. The result is empty before the first response, or if the responding member's Coracle version is
-     * too old to report it. This method sends no request.
+     * {@link #status}. The result is empty before the first response. This method sends no request.
      */
     public Optional<ClusterKind> kind() {
         return Optional.of(origin.cluster().kind())

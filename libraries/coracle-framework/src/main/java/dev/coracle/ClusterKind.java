@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * Raft.builder(new Orders(), commands, results).kind(ClusterKind.application("orders"))
  * }</pre>
  *
- * <p>An unnamed application matches every application. Older versions of Coracle, and the directories and backups that
- * they wrote, have no kind and match every kind. A {@link ClusterClient} also matches every kind.
+ * <p>An unnamed application matches every application. The directories and backups of early releases have no kind,
+ * and match every kind. A {@link ClusterClient} also matches every kind.
  */
 public final class ClusterKind {
     /** The kind of a cluster that runs an unnamed application. This is the default. */

@@ -19,14 +19,10 @@ import java.util.Optional;
  * @param toleratedFailures on the leader, the number of additional voters that can fail before commits stop; otherwise
  *     -1
  * @param problem why the replica is not running, and how to fix that
- * @param warnings the running replica's {@link RaftStatus#warnings}; empty if the host's Coracle version is too old to
- *     report them
- * @param unreadyReason why the running replica is not {@linkplain RaftStatus#isReady ready}; empty if it is ready, or
- *     if the host's Coracle version is too old to report it
- * @param timers the number of the running replica's pending timers; 0 if the host's Coracle version is too old to
- *     report it
- * @param keys the number of idempotency keys that the running replica stores; 0 if the host's Coracle version is too
- *     old to report it
+ * @param warnings the running replica's {@link RaftStatus#warnings}
+ * @param unreadyReason why the running replica is not {@linkplain RaftStatus#isReady ready}; empty if it is ready
+ * @param timers the number of the running replica's pending timers
+ * @param keys the number of idempotency keys that the running replica stores
  */
 public record GroupStatus(
         String name,

@@ -399,8 +399,7 @@ public final class HostClient implements AutoCloseable {
      * event that survived the recovery. <b>Acknowledged commands may be lost.</b>
      *
      * @param onLastEvent receives that event before the future completes. It is not called if the group uses no events,
-     *     messages or timers, or if the hosts run an older Coracle release that does not report the event (commit
-     *     4d560711)
+     *     messages or timers
      * @return a future that completes with a description of the recovery
      */
     public CompletableFuture<GroupRecovery> recover(String group, Consumer<LastEvent> onLastEvent) {

@@ -23,17 +23,15 @@ import java.util.List;
  * @param snapshotIndex the index of the member's latest snapshot, or 0
  * @param usableBytes the member's free disk space, or -1 if it is unknown
  * @param warnings problems that an operator should look at, one sentence each
- * @param unreadyReason why the member is not {@linkplain RaftStatus#isReady ready}; empty if it is ready, or if its
- *     Coracle version is too old to report it
- * @param vitals health indicators, or {@link Vitals#UNKNOWN} if the member's Coracle version is too old to report them
+ * @param unreadyReason why the member is not {@linkplain RaftStatus#isReady ready}; empty if it is ready
+ * @param vitals health indicators, or {@link Vitals#UNKNOWN} if the member has not responded
  * @param onDisk whether the member's state machine is a {@link DiskStateMachine}
  * @param applicationVersion the member's {@link RaftBuilder#applicationVersion}
- * @param transfers the snapshots that the member is sending; empty if its Coracle version is too old to report them
- * @param formatLevel the format version of the member's Coracle release, which determines the data that it can read: 1,
- *     2 and 3 for the first three releases, and 5 or more for later ones; 0 if it is unknown
- * @param heap the member's JVM heap, or {@link Heap#UNKNOWN} if its Coracle version is too old to report it
- * @param sessionBytes the size of the results that the member keeps in memory for client sessions; 0 if its Coracle
- *     version is too old to report it
+ * @param transfers the snapshots that the member is sending
+ * @param formatLevel the format version of the member's Coracle release, which determines the data that it can read;
+ *     0 if it is unknown
+ * @param heap the member's JVM heap, or {@link Heap#UNKNOWN} if the member has not responded
+ * @param sessionBytes the size of the results that the member keeps in memory for client sessions
  * @param usage the size and limits of the state; empty if the state machine or the member does not report them
  * @param groups for a host, the counts of its replicas; otherwise {@link GroupCounts#UNKNOWN}. A host's term, leader
  *     and indexes refer to the root group, which stores the list of groups, and not to the application's groups
@@ -89,7 +87,7 @@ public record MemberReport(
 
     /**
      * Returns true if the member is known to be running. This includes members that are reachable but do not support
-     * status reports, namely  nodes of the Rust framework raftify.
+     * status reports, namely nodes of the Rust framework raftify.
      */
     public boolean isRunning() {
         return isAnswered() || silence.equals(MemberStatusRpc.UNSUPPORTED);

@@ -6,9 +6,8 @@ import java.util.Map;
 
 /**
  * Details of a {@link PlacementStatus}: host capacity, group sizes, the progress of replica moves, and the availability
- * zones whose failure would cause an outage. The maps have no entries for hosts that are unresponsive, or whose Coracle
- * version is too old to report. Only Coracle implements this interface and its nested interfaces, and later versions
- * may add methods.
+ * zones whose failure would cause an outage. The maps have no entries for unresponsive hosts. Only Coracle
+ * implements this interface and its nested interfaces, and later versions may add methods.
  */
 public interface PlacementDetails {
     /** The heap and disk capacity of one host. */

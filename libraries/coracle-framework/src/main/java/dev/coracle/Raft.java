@@ -148,8 +148,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
 
     /**
      * Replicates a command like {@link #propose(Object)}, and also reports its log index. Pass the index to
-     * {@link #readAt} to read your own write on any member without contacting the leader. During a rolling upgrade, a
-     * leader whose Coracle version is too old to support this method refuses the request.
+     * {@link #readAt} to read your own write on any member without contacting the leader.
      *
      * @return a future that completes with the state machine's result and the command's log index
      * @throws IllegalArgumentException if the command cannot be encoded
@@ -427,7 +426,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
 
     /**
      * Checks whether the given member can be stopped now, by asking all members whether a majority could still commit
-     * without it. A member whose Coracle version is too old to report its status does not count toward that majority.
+     * without it.
      *
      * @return a future that completes with the verdict
      */

@@ -391,9 +391,6 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
      * The client detects this and unwraps the results automatically, provided that its own result codec is a built-in
      * codec of {@link Codec}, or a {@link Codec.Plain} such as {@code JacksonCodec}. Any other codec, including one
      * from {@link Codec#of}, receives the wrapped bytes.
-     *
-     * <p>The detection does not work with members that run an older Coracle version. In that case, wrap the client's
-     * result codec in {@code Codec.nullable} explicitly.
      */
     public static <C, R extends @Nullable Object> Builder<C, R> builder(Codec<C> commands, Codec<R> results) {
         return new Builder<>(commands, results);

@@ -113,7 +113,7 @@ final class MembershipCommands {
         return "last backup: " + ClusterStatusFormatter.duration(age) + " ago";
     }
 
-    /** Returns the placement, unless the members are not hosts, are too old for the request, or do not respond. */
+    /** Returns the placement, unless the members are not hosts or do not respond. */
     private static Optional<PlacementStatus> placement(ClusterConnectionOptions cluster, List<MemberReport> reports)
             throws IOException {
         if (!ClusterStatusFormatter.areHosts(reports)) {

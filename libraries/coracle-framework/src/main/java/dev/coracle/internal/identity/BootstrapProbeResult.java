@@ -61,9 +61,9 @@ sealed interface BootstrapProbeResult {
      *
      * @param peers the last known addresses of the members
      * @param founders the cluster's initial members; empty unless the responding member is one of them
-     * @param removed the IDs of the most recently removed members; empty if the responder's version does not send them
-     * @param uptimeMillis how long the member has been running; 0 if its version does not send it
-     * @param hasLeader whether the member knows a leader; false if its version does not send it
+     * @param removed the IDs of the most recently removed members
+     * @param uptimeMillis how long the member has been running; 0 if it runs 07dee10f or earlier
+     * @param hasLeader whether the member knows a leader; false if it runs 07dee10f or earlier
      */
     record InCluster(
             Configuration configuration,
@@ -150,6 +150,8 @@ sealed interface BootstrapProbeResult {
         for (int i = in.count("founders", Integer.BYTES + Long.BYTES); i > 0; i--) {
             founders.add(new Founder(in.text("address"), in.int64("incarnation")));
         }
+        // The short response of any release must count as a member's, or founders could start a second cluster beside
+        // it.
         List<Long> removed = in.hasMore() ? in.ids("removed") : List.of();
         return in.hasMore()
                 ? new InCluster(

@@ -67,22 +67,14 @@ record ClusterDiscoveryResponses(
      * Returns the addresses through which this process can join the existing cluster. Only configured addresses and
      * {@code laterPods} (the StatefulSet pods after the initial members) are used. Other addresses are trusted only
      * if they belong to the former cluster, because an incoming call alone proves nothing.
-     *
-     * <p>Members that run an older version are returned only if no newer member has responded. Older members do not
-     * report their cluster's ID, so they might belong to a second cluster that was bootstrapped by mistake.
      */
     List<String> joinAddresses(Collection<String> laterPods) {
-        List<String> known = members().entrySet().stream()
+        return members().entrySet().stream()
                 .filter(each -> founders().contains(each.getKey())
                         || laterPods.contains(each.getKey())
                         || each.getValue().clusterId() == formerCluster)
                 .map(Map.Entry::getKey)
                 .toList();
-        return known.isEmpty()
-                ? founders().stream()
-                        .filter(address -> answers.get(address) instanceof OlderMember)
-                        .toList()
-                : known;
     }
 
     /**
@@ -112,7 +104,7 @@ record ClusterDiscoveryResponses(
                     + Long.toHexString(member.clusterId()) + " and the members " + member.peers();
         }
         if (!(answer instanceof Empty empty)) {
-            return "a member of an older version";
+            return "a member of a release of Coracle below level 10: stop all members, and upgrade them first";
         }
         if (!empty.address().equals(address)) {
             return "the process there advertises " + empty.address() + ", which must be spelled as in the list";

@@ -41,13 +41,12 @@ public final class LeaderTaskCodec {
 
     /**
      * A special failure code that stands for success with a null result. It is used if the result codec cannot encode
-     * null. Older versions do not know this code, and report an unknown outcome.
+     * null.
      */
     private static final int NULL_RESULT = 255;
 
     /**
      * A byte that is appended to an encoded failure if the command was committed and then refused when it was applied.
-     * Older versions neither write nor read this byte.
      */
     private static final byte REFUSED_BY_LOG = 1;
 

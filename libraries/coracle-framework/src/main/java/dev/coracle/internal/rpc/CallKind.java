@@ -51,14 +51,12 @@ public enum CallKind {
     DIALECT(14, Role.CLIENT, Purpose.OPERATION),
 
     /**
-     * Asks a joining node for its {@code JoiningNodeInfo}. A node that supports this call joins as a learner and
-     * requests its own promotion. Older versions do not support it, and are added as voters immediately.
+     * Asks a joining node for its {@code JoiningNodeInfo}. The node joins as a learner, and requests its own promotion.
      */
     IDENTIFY_JOINER(15, Role.MEMBER, Purpose.OPERATION),
 
     /**
-     * Changes roles or removes members in one configuration change. Not supported by releases that predate the
-     * {@code MemberChanges} API.
+     * Changes roles or removes members in one configuration change.
      */
     CHANGE_ROLES(16, Role.ADMINISTRATOR, Purpose.MEMBER_CHANGE),
 

@@ -149,7 +149,7 @@ public final class EffectMemoryLimits implements AutoCloseable {
             }
             return "its share of the host's memory for " + name + ", which "
                     + (capBytes() < charge.share.limit()
-                            ? "the expired keys of other groups reduce until the cluster is switched to level 8"
+                            ? "the expired keys of other groups reduce until they are removed"
                             : "shrinks as other groups use theirs")
                     + " and which " + setting + " replaces,";
         }

@@ -129,18 +129,10 @@ public final class ConsistentBackupSender implements AutoCloseable {
     }
 
     /**
-     * Returns a new ID for a backup that this host starts itself. A backup that a client starts has a random ID
-     * instead, which the client chooses.
-     */
-    private long newNumber() {
-        return numbers.incrementAndGet();
-    }
-
-    /**
      * Handles one of the requests that make up a backup. Completes {@code caller} exactly once, even if the host stops.
      */
     public void handle(ConsistentBackupRequest request, Reply<byte[]> caller) {
-        long number = newNumber();
+        long number = numbers.incrementAndGet();
         unanswered.put(number, caller);
         Reply<byte[]> reply = ReplyCallbackFactory.of(
                 bytes -> Optional.ofNullable(unanswered.remove(number)).ifPresent(open -> open.done(bytes)),

@@ -146,7 +146,7 @@ public final class ConsistentBackupWriter {
                 head = readAgain();
             }
             throw new IOException("the groups changed during each of " + MAX_ROUNDS
-                    + " attempts to take a consistent backup. Upgrade all hosts, or take the backup again");
+                    + " attempts to take a consistent backup. Take the backup again");
         } finally {
             if (holding) {
                 parts.tell(hosts.ids(), ConsistentBackupRequest.Step.RESUME);

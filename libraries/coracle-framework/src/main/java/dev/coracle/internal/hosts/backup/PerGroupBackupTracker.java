@@ -209,8 +209,7 @@ final class PerGroupBackupTracker implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns the groups and shard sets with which a group exchanges messages. */
+    /** Returns the groups and shard sets with which a group exchanges messages. */
     List<String> partnersOf(String group) throws IOException {
         Part part = parts.get(group);
         if (part == null || !part.begun) {

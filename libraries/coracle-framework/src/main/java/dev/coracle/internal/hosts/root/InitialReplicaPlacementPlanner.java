@@ -35,7 +35,7 @@ record InitialReplicaPlacementPlanner(HostPlacementInfoCollector survey, Map<Str
             return new Draft(
                     null,
                     Map.of(),
-                    "the first group with a number of replicas needs all hosts, and these do not answer : " + silent,
+                    "the first group with a number of replicas needs all hosts, and these do not answer: " + silent,
                     false);
         }
         PlacementPlanner planner = new PlacementPlanner(state, answers);
