@@ -92,10 +92,10 @@ interface Till extends ActiveStateMachine<String, Long> {
 
     /** Starts a host whose wall clock is ahead, also on the jars of a release that has its {@code World} elsewhere. */
     static RaftHost start(RaftHostBuilder builder, long aheadMillis) throws Exception {
-        if (Till.class.getResource("/dev/coracle/World.class") == null) {
+        if (Till.class.getResource("/dev/coracle/internal/world/World.class") == null) {
             return builder.start(world(aheadMillis));
         }
-        Class<?> type = Class.forName("dev.coracle.World");
+        Class<?> type = Class.forName("dev.coracle.internal.world.World");
         Object real = type.getMethod("real").invoke(null);
         List<Object> parts = new ArrayList<>();
         for (RecordComponent component : type.getRecordComponents()) {
