@@ -20,6 +20,7 @@ import dev.coracle.internal.hosts.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.hosts.directory.HostDirectoryReader;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.GroupTypeSettings;
+import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.SkippedEntryMarkerFiles;
 import dev.coracle.internal.world.World;
@@ -134,7 +135,8 @@ public final class StoppedHost implements AutoCloseable {
             return new ImmutableGroupProperties(
                     type.name(),
                     type.template().kind,
-                    type.parts().apply(name, world).machine() instanceof DiskStateMachine);
+                    MemberConfiguration.usesCheckpoints(
+                            type.parts().apply(name, world).machine()));
         }
     }
 

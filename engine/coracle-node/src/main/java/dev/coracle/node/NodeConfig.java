@@ -562,6 +562,16 @@ public final class NodeConfig {
         }
 
         /**
+         * Offers the state that the state machine has kept since the node {@linkplain RaftNode#closedAt was closed}.
+         * The node calls {@link StateMachine#resume} instead of restoring its snapshot, provided that its log has the
+         * state's last entry, and that it has a snapshot which is not newer. By default, there is no such state.
+         */
+        public Builder keptState(KeptState value) {
+            settings.keptState = Objects.requireNonNull(value, "keptState");
+            return this;
+        }
+
+        /**
          * Validates the values and builds the configuration. The Raft core checks the id and the ticks further when the
          * node is created.
          *

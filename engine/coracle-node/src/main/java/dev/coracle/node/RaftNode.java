@@ -192,7 +192,7 @@ public final class RaftNode implements AutoCloseable {
                 .storage(stored)
                 .codec(codec)
                 .random(random)
-                .applied(stored.firstIndex() - 1)
+                .applied(stored.initialApplied().index())
                 .asyncStorageWrites(true)
                 .votesWaitForStorage(true)
                 .maxSizePerMessage(settings.maxSizePerMessage)
@@ -483,6 +483,14 @@ public final class RaftNode implements AutoCloseable {
      */
     public boolean hasAbandonedStateMachine() {
         return applier.isAbandoned() || snapshotWriter.isAbandoned();
+    }
+
+    /**
+     * Returns the last applied entry and its configuration, if the node was closed between two calls of its state
+     * machine. Returns null after any failure, and until {@link StateMachine#end} has returned.
+     */
+    public @Nullable SnapshotMetadata closedAt() {
+        return hasAbandonedStateMachine() ? null : applier.closedAt();
     }
 
     /** Returns the failure that stopped the node, or null if the node is running or was stopped by {@link #close}. */

@@ -138,6 +138,16 @@ public interface StateMachine {
     void restore(SnapshotMetadata metadata, InputStream data) throws IOException;
 
     /**
+     * Continues from the state that was offered with {@link NodeConfig.Builder#keptState}. If the node accepts that
+     * state, this is its first call.
+     *
+     * @param kept the offered state, with the snapshot that the node has found
+     */
+    default void resume(KeptState kept) throws StorageException {
+        throw new UnsupportedOperationException("the state machine keeps no state");
+    }
+
+    /**
      * Called once after the node has stopped, as the last call from the thread that applies entries. It must not throw.
      */
     default void end() {}

@@ -23,6 +23,7 @@ import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -67,7 +68,11 @@ public final class FileSnapshotStore implements SnapshotStore {
     private final long group;
     private final AtomicLong temporaries = new AtomicLong();
 
-    private FileSnapshotStore(Disk disk, Path directory, long group) {
+    /** The snapshot that is verified only when its data is needed, or null. */
+    private final @Nullable SnapshotMetadata trusted;
+
+    private FileSnapshotStore(Disk disk, Path directory, long group, @Nullable SnapshotMetadata trusted) {
+        this.trusted = trusted;
         this.disk = disk;
         this.directory = directory;
         this.group = group;
@@ -84,7 +89,7 @@ public final class FileSnapshotStore implements SnapshotStore {
     public static FileSnapshotStore open(Disk disk, Path directory, long group) throws StorageException {
         try {
             disk.createDurably(directory);
-            return new FileSnapshotStore(disk, directory, group);
+            return new FileSnapshotStore(disk, directory, group, null);
         } catch (IOException e) {
             throw StorageExceptionFactory.failed("create", directory, e);
         }
@@ -98,7 +103,17 @@ public final class FileSnapshotStore implements SnapshotStore {
      * @param group the ID of the only group whose snapshots the store holds
      */
     public static FileSnapshotStore forReading(Disk disk, Path directory, long group) {
-        return new FileSnapshotStore(disk, directory, group);
+        return new FileSnapshotStore(disk, directory, group, null);
+    }
+
+    /**
+     * Returns a view of this store that does not read the given snapshot's file until its data or size is requested. A
+     * node that does not restore its snapshot can open its log with this view, in order to start sooner.
+     *
+     * @param snapshot metadata that was read from the snapshot earlier
+     */
+    public FileSnapshotStore trusting(SnapshotMetadata snapshot) {
+        return new FileSnapshotStore(disk, directory, group, snapshot);
     }
 
     @Override
@@ -124,13 +139,17 @@ public final class FileSnapshotStore implements SnapshotStore {
             boolean done = false;
             try {
                 SnapshotFileReader reader = new SnapshotFileReader(file);
+                if (trusted != null && trusted.id().equals(id)) {
+                    done = true;
+                    return new FileSource(file, reader, trusted);
+                }
                 reader.verify();
                 if (!reader.metadata().id().equals(id)) {
                     throw new SnapshotFileReader.DamagedException("its name says " + id + " and its metadata "
                             + reader.metadata().id());
                 }
                 done = true;
-                return new FileSource(file, reader);
+                return new FileSource(file, reader, reader.metadata());
             } finally {
                 if (!done) {
                     file.close();
@@ -220,7 +239,7 @@ public final class FileSnapshotStore implements SnapshotStore {
     }
 
     SnapshotFiles files() {
-        return new SnapshotFiles(disk, directory, group);
+        return new SnapshotFiles(disk, this, group);
     }
 
     /** Renames a damaged snapshot, so that it is not used again but remains available for inspection. */
@@ -262,25 +281,36 @@ public final class FileSnapshotStore implements SnapshotStore {
     private static final class FileSource implements Source {
         private final DiskFile file;
         private final SnapshotFileReader reader;
+        private final SnapshotMetadata metadata;
 
-        FileSource(DiskFile file, SnapshotFileReader reader) {
+        FileSource(DiskFile file, SnapshotFileReader reader, SnapshotMetadata metadata) {
+            this.metadata = metadata;
             this.file = file;
             this.reader = reader;
         }
 
         @Override
         public SnapshotMetadata metadata() {
-            return reader.metadata();
+            return metadata;
         }
 
         @Override
         public long size() {
-            return reader.dataSize();
+            return verified().dataSize();
         }
 
         @Override
         public InputStream data() {
-            return new BufferedInputStream(new DataStream(file, reader), SMALL_BYTES);
+            return new BufferedInputStream(new DataStream(file, verified()), SMALL_BYTES);
+        }
+
+        private SnapshotFileReader verified() {
+            try {
+                reader.verify();
+                return reader;
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
         }
 
         @Override

@@ -52,6 +52,7 @@ public final class SnapshotFileReader {
     private long dataSize;
     private final RunningChecksum dataChecksum = new RunningChecksum();
     private boolean inData;
+    private boolean verified;
 
     public SnapshotFileReader(DiskFile file) throws IOException {
         this.file = file;
@@ -75,8 +76,11 @@ public final class SnapshotFileReader {
         return dataChecksum.value();
     }
 
-    /** Reads the whole file, and throws {@link DamagedException} if it is corrupt. */
+    /** Reads the whole file, and throws {@link DamagedException} if it is corrupt. Does nothing once it has succeeded. */
     public void verify() throws IOException {
+        if (verified) {
+            return;
+        }
         long stated = 0;
         long actual = 0;
         boolean found = false;
@@ -103,6 +107,7 @@ public final class SnapshotFileReader {
             throw new DamagedException("its checksum is " + Long.toHexString(actual) + " and should be "
                     + (stated == 0 ? "anything but 0" : Long.toHexString(stated)));
         }
+        verified = true;
     }
 
     private void readSnapshot(long end) throws IOException {

@@ -15,8 +15,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The files of a {@link FileSnapshotStore}, among which the log's recovery and tools look for an intact snapshot. */
-public record SnapshotFiles(Disk disk, Path directory, long group) {
+public record SnapshotFiles(Disk disk, FileSnapshotStore store, long group) {
     private static final Logger LOG = LoggerFactory.getLogger(FileSnapshotStore.class);
+
+    public SnapshotFiles(Disk disk, Path directory, long group) {
+        this(disk, FileSnapshotStore.forReading(disk, directory, group), group);
+    }
+
+    public Path directory() {
+        return store.directory();
+    }
 
     public static String fileName(EntryId id) {
         return String.format(Locale.ROOT, "%016x-%016x.snap", id.term(), id.index());
@@ -28,25 +36,24 @@ public record SnapshotFiles(Disk disk, Path directory, long group) {
      */
     public @Nullable SnapshotMetadata findSound(EntryId id, List<EntryId> damaged) throws StorageException {
         try {
-            if (!disk.exists(directory.resolve(fileName(id)))) {
+            if (!disk.exists(directory().resolve(fileName(id)))) {
                 return null;
             }
         } catch (IOException e) {
-            throw StorageExceptionFactory.failed("read", directory.resolve(fileName(id)), e);
+            throw StorageExceptionFactory.failed("read", directory().resolve(fileName(id)), e);
         }
-        try (Source source =
-                FileSnapshotStore.forReading(disk, directory, group).open(group, id)) {
+        try (Source source = store.open(group, id)) {
             return source.metadata();
         } catch (DamagedSnapshotException e) {
             // Omit the exception's advice to restore the file, which applies only if there is no fallback.
             LOG.warn(
                     "skipping the damaged snapshot {}: {}",
-                    directory.resolve(fileName(id)),
+                    directory().resolve(fileName(id)),
                     String.valueOf(e.getCause()));
             damaged.add(id);
             return null;
         } catch (IOException e) {
-            throw StorageExceptionFactory.failed("read", directory.resolve(fileName(id)), e);
+            throw StorageExceptionFactory.failed("read", directory().resolve(fileName(id)), e);
         }
     }
 

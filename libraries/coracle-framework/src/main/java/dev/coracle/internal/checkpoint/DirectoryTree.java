@@ -113,6 +113,18 @@ public record DirectoryTree(Disk disk, Path root) {
         }
     }
 
+    /** Makes all files and directories in the tree durable. */
+    void syncAll() throws IOException {
+        for (String name : disk.list(root)) {
+            if (disk.attributes(path(name)).kind() == Disk.Attributes.Kind.DIRECTORY) {
+                child(name).syncAll();
+            } else {
+                sync(name);
+            }
+        }
+        disk.syncDirectory(root);
+    }
+
     /** Reads a whole file into {@code sink}, and returns the file's size and checksum. */
     CheckpointFileList.File read(String name, PieceSink sink) throws IOException {
         try (DiskFile file = disk.open(path(name), Disk.Mode.READ)) {

@@ -2,7 +2,6 @@ package dev.coracle.internal.checkpoint;
 
 import dev.coracle.DiskStateMachine;
 import dev.coracle.StateMachine;
-import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.MemberLogger;
@@ -38,15 +37,7 @@ public final class DiskStateMachineLifecycle implements StateMachineSnapshotter 
     private final StateMachineWorkingDirectory working;
     private final CheckpointDirectories checkpoints;
     private final MemberServices member;
-    private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
-
-    private boolean open;
-
-    /**
-     * The most recent point-in-time view that was taken of the state machine, either to write a snapshot or to compute
-     * a digest. Null if there is none. Checkpoints of the state machine's files are not tracked here.
-     */
-    private @Nullable AbortableStateSnapshot pin;
+    private final DiskStateMachineHandle handle;
 
     private volatile long fileBytes;
 
@@ -58,11 +49,6 @@ public final class DiskStateMachineLifecycle implements StateMachineSnapshotter 
      * is taken just to save disk space.
      */
     private volatile boolean shrunk;
-
-    /** Fills the empty working directory. */
-    private interface Filler {
-        void fill() throws IOException, StorageException;
-    }
 
     /**
      * The services that a disk-based state machine needs from its member.
@@ -87,6 +73,7 @@ public final class DiskStateMachineLifecycle implements StateMachineSnapshotter 
         this.working = new StateMachineWorkingDirectory(disk, dataDirectory, checkpoints);
         this.checkpoints = checkpoints;
         this.member = member;
+        this.handle = new DiskStateMachineHandle(machine, member.log());
         checkpoints.suspects().onFailure(new CorruptFileMonitor(checkpoints, working, member)::begin);
         checkpoints.setWasteful(checkpoint -> keepsDeletedFiles(checkpoint) || isOversizedCopy(checkpoint));
     }
@@ -192,35 +179,15 @@ public final class DiskStateMachineLifecycle implements StateMachineSnapshotter 
     }
 
     /** Closes the state machine, empties its working directory, and lets {@code filler} write the new contents. */
-    private void prepare(Filler filler) throws StorageException {
-        try {
-            close();
-        } catch (Exception e) {
-            throw failure("the state machine cannot be closed for a leader's snapshot", e, "Restart the member");
-        }
-        try {
+    private void prepare(DiskStateMachineHandle.DirectoryChange filler) throws StorageException {
+        handle.prepare(working.path(), () -> {
             working.clear();
-            filler.fill();
-        } catch (IOException e) {
-            throw failure(
-                    working.path() + " cannot be prepared",
-                    e,
-                    "Check the disk and its free space, then restart the member");
-        }
+            filler.run();
+        });
     }
 
     private void open() throws StorageException {
-        try {
-            machine.open(working.path());
-        } catch (Exception e) {
-            throw new StorageException(
-                    "the state machine cannot open " + working.path() + ": " + ApplicationCodeInvoker.describe(e), e);
-        }
-        open = true;
-    }
-
-    private static StorageException failure(String what, Exception cause, String advice) {
-        return new StorageException(what + ": " + ApplicationCodeInvoker.describe(cause) + ". " + advice, cause);
+        handle.open(working.path());
     }
 
     @Override
@@ -290,19 +257,15 @@ public final class DiskStateMachineLifecycle implements StateMachineSnapshotter 
 
     private Optional<StateMachine.PinnedState> snapshot() {
         try {
-            return Optional.of(revocable(Objects.requireNonNull(machine.snapshot(), "snapshot() returned null")));
+            return Optional.of(
+                    handle.revocable(Objects.requireNonNull(machine.snapshot(), "snapshot() returned null")));
         } catch (DiskStateMachine.NotImplementedException e) {
             return Optional.empty();
         }
     }
 
     private Optional<StateMachine.PinnedState> digest() {
-        return machine.digest().map(this::revocable);
-    }
-
-    private StateMachine.PinnedState revocable(StateMachine.PinnedState state) {
-        pin = new AbortableStateSnapshot(state);
-        return pin;
+        return machine.digest().map(handle::revocable);
     }
 
     @Override
@@ -317,30 +280,11 @@ public final class DiskStateMachineLifecycle implements StateMachineSnapshotter 
 
     @Override
     public void end() {
-        try {
-            close();
-        } catch (Throwable thrown) {
-            member.log().error("closing the state machine failed: {}", ApplicationCodeInvoker.describe(thrown));
-        } finally {
-            ended.complete(true);
-        }
+        handle.end();
     }
 
     @Override
     public CompletableFuture<?> filesReleased() {
-        return ended;
-    }
-
-    private void close() throws Exception {
-        if (open) {
-            open = false;
-            try {
-                if (pin != null) {
-                    pin.close();
-                }
-            } finally {
-                machine.close();
-            }
-        }
+        return handle.ended();
     }
 }

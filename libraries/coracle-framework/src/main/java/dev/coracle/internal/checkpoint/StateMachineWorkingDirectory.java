@@ -32,7 +32,7 @@ public final class StateMachineWorkingDirectory {
      * The name of the subdirectory in which the state machine keeps its files if the working directory also contains
      * other entries, such as {@code lost+found}.
      */
-    private static final String SUBDIRECTORY = "work";
+    static final String SUBDIRECTORY = "work";
 
     /**
      * The name of an empty marker file next to the working directory. If the marker exists, Coracle may delete the
@@ -99,31 +99,16 @@ public final class StateMachineWorkingDirectory {
     void clear() throws IOException, StorageException {
         checkpoints.requireOpen();
         if (!claimed) {
-            claim();
+            choosePath();
             claimed = true;
         }
         disk.createDirectories(path());
         tree.deleteContents();
     }
 
-    /**
-     * Empties the working directory, and chooses the path that the state machine will use. Throws instead if the
-     * directory may contain files that the state machine did not create.
-     */
-    private void claim() throws IOException, StorageException {
-        disk.createDirectories(root);
-        requireOwnPlace();
-        Path marker = parent.resolve(MARKER);
-        if (!disk.exists(marker)) {
-            if (!Directories.contents(disk, root).isEmpty()) {
-                throw new StorageException(root
-                        + " holds files that Coracle did not create, and a DiskStateMachine empties that directory at"
-                        + " every start. Move them elsewhere");
-            }
-            disk.open(marker, Disk.Mode.CREATE_NEW).close();
-        }
-        disk.syncDirectory(parent);
-        Directories.deleteContents(disk, root);
+    /** Empties the working directory, and chooses the path that the state machine will use. */
+    private void choosePath() throws IOException, StorageException {
+        Directories.deleteContents(disk, claim(disk, parent));
         Path published = parent.resolve(CheckpointDirectories.NAME);
         apart = !disk.isSameVolume(root, disk.exists(published) ? published : parent);
         if (apart || !disk.list(root).isEmpty()) {
@@ -135,10 +120,31 @@ public final class StateMachineWorkingDirectory {
     }
 
     /**
+     * Creates the working directory in {@code parent}, records that Coracle may empty it, and returns its path. Throws
+     * instead if the directory may contain files that the state machine did not create.
+     */
+    static Path claim(Disk disk, Path parent) throws IOException, StorageException {
+        Path root = parent.resolve(NAME);
+        disk.createDirectories(root);
+        requireOwnPlace(disk, parent, root);
+        Path marker = parent.resolve(MARKER);
+        if (!disk.exists(marker)) {
+            if (!Directories.contents(disk, root).isEmpty()) {
+                throw new StorageException(root
+                        + " holds files that Coracle did not create, and a DiskStateMachine empties that directory at"
+                        + " every start. Move them elsewhere");
+            }
+            disk.open(marker, Disk.Mode.CREATE_NEW).close();
+        }
+        disk.syncDirectory(parent);
+        return root;
+    }
+
+    /**
      * Throws if the working directory is a link or mount that contains the member's log, snapshots or lock file,
      * because emptying the directory would delete them.
      */
-    private void requireOwnPlace() throws IOException, StorageException {
+    private static void requireOwnPlace(Disk disk, Path parent, Path root) throws IOException, StorageException {
         Path real = disk.realPath(root);
         Disk.Attributes own = disk.attributes(real);
         for (String name : DURABLE_PARTS) {

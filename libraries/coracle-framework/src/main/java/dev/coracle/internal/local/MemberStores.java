@@ -43,7 +43,12 @@ public record MemberStores(
 
     /** Returns the stores for a state machine that keeps its state on the heap. */
     public static MemberStores ofStreams(SnapshotStore snapshots, StateMachine<?, ?> machine, LogOpener log) {
-        return new MemberStores(snapshots, snapshots, StateMachineSnapshotter.ofStreams(machine), log, () -> {});
+        return ofStreams(snapshots, StateMachineSnapshotter.ofStreams(machine), log);
+    }
+
+    /** Returns the stores for a state machine whose snapshots are streams. */
+    public static MemberStores ofStreams(SnapshotStore snapshots, StateMachineSnapshotter machine, LogOpener log) {
+        return new MemberStores(snapshots, snapshots, machine, log, () -> {});
     }
 
     /** Returns the stores for a disk-based state machine whose files are under {@code directory}. */

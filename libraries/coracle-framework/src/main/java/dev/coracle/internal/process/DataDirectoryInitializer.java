@@ -70,7 +70,7 @@ final class DataDirectoryInitializer {
             directory.setAside(found.id());
             found = null;
         }
-        directory.lockParts(settings.isOnDisk());
+        directory.lockParts(settings.hasWorkingDirectory());
         if (found != null) {
             requireNoContradiction(found);
             DataDirectoryDowngradeGuard.requireAtStart(settings, directory);

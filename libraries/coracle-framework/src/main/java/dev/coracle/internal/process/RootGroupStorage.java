@@ -1,9 +1,11 @@
 package dev.coracle.internal.process;
 
 import dev.coracle.DiskStateMachine;
+import dev.coracle.InPlaceStateMachine;
 import dev.coracle.LogStoreFactory;
 import dev.coracle.StateMachine;
 import dev.coracle.internal.checkpoint.DiskStateMachineLifecycle;
+import dev.coracle.internal.checkpoint.InPlaceStateMachineLifecycle;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.CodecSchemaFile;
 import dev.coracle.internal.directory.DataDirectory;
@@ -15,6 +17,7 @@ import dev.coracle.internal.local.MemberStores;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.SkippedEntryMarkerFiles;
 import dev.coracle.internal.world.World;
+import dev.coracle.node.KeptState;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.storage.MemoryLogStore;
@@ -59,6 +62,15 @@ record RootGroupStorage(
             return MemberStores.ofStreams(snapshots, machine, () -> new MemoryLogStore(snapshots, bytes));
         }
         FileSnapshotStore snapshots = FileSnapshotStore.open(world.disk(), directory.snapshots(), MemberStores.GROUP);
+        if (settings.applied instanceof InPlaceStateMachine<?, ?> inPlace) {
+            InPlaceStateMachineLifecycle lifecycle = new InPlaceStateMachineLifecycle(
+                    inPlace, machine, world.disk(), directory.path(), directory::startIds, member.log());
+            return MemberStores.ofStreams(snapshots, lifecycle, () -> {
+                KeptState kept = lifecycle.kept();
+                return logOpener(kept == null ? snapshots : snapshots.trusting(kept.snapshot()))
+                        .open();
+            });
+        }
         MemberStores.LogOpener log = logOpener(snapshots);
         if (!(settings.applied instanceof DiskStateMachine<?, ?> onDisk)) {
             return MemberStores.ofStreams(snapshots, machine, log);

@@ -1,6 +1,7 @@
 package dev.coracle.internal.state;
 
 import dev.coracle.internal.bytes.CountingStream;
+import dev.coracle.node.KeptState;
 import dev.coracle.raft.ConfState;
 import java.io.InputStream;
 import java.util.function.LongConsumer;
@@ -78,6 +79,12 @@ public final class ReplicaSizeTracker {
             streamBytes = writtenBytes;
             coveredBytes = pinnedBytes;
         };
+    }
+
+    /** Adopts the sizes that were recorded at the last clean stop. */
+    void onResume(KeptState kept) {
+        streamBytes = kept.snapshotBytes();
+        appliedBytes = kept.logBytes();
     }
 
     /** Called when a restore starts. Returns a counting wrapper of {@code data}, from which the restore must read. */

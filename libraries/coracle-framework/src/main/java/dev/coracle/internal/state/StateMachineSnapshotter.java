@@ -1,10 +1,14 @@
 package dev.coracle.internal.state;
 
 import dev.coracle.StateMachine;
+import dev.coracle.internal.base.GroupMemberIdentity;
 import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.node.KeptState;
 import dev.coracle.node.StorageException;
+import dev.coracle.raft.Check;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.Collection;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -34,6 +38,11 @@ public interface StateMachineSnapshotter {
         public UnavailableException(String reason) {
             super(reason);
         }
+    }
+
+    /** Reads the part of a snapshot that precedes the application's state. */
+    interface FrameworkStateReader {
+        void read(InputStream data) throws IOException;
     }
 
     /** Returns the implementation for a state machine that writes its whole state to a stream. */
@@ -86,6 +95,29 @@ public interface StateMachineSnapshotter {
      */
     void restore(long index, boolean checkpoint, InputStream data) throws IOException;
 
+    /**
+     * Returns the state that {@link #keep} has kept, or null if there is none that can be trusted. Called before the
+     * log is opened.
+     *
+     * @param skippedIndexes the entries whose commands an operator has chosen to skip
+     */
+    default @Nullable KeptState findKept(GroupMemberIdentity self, Collection<Long> skippedIndexes) {
+        return null;
+    }
+
+    /** Passes the kept framework state to {@code reader}, and opens the application's kept state. */
+    default void resume(KeptState state, FrameworkStateReader reader) throws StorageException {
+        throw Check.unreachable("no state was kept");
+    }
+
+    /**
+     * Keeps the application's state for the next start, if the state machine supports that. Called on the stopping
+     * thread after a clean stop, once the log is closed. Does not throw.
+     *
+     * @param frameworkState writes the part of a snapshot that precedes the application's state
+     */
+    default void keep(GroupMemberIdentity self, KeptState state, StateMachine.PinnedState frameworkState) {}
+
     /** Returns the size of the last checkpoint. Thread-safe. */
     default long fileBytes() {
         return 0;
@@ -99,7 +131,7 @@ public interface StateMachineSnapshotter {
         return null;
     }
 
-    /** Closes the state machine when the member stops. This is the last call, and it does not throw. */
+    /** Closes the state machine when the member stops. Does not throw. */
     default void end() {}
 
     /**

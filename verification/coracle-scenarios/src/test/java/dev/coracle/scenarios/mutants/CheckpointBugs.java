@@ -46,7 +46,7 @@ final class CheckpointBugs {
             bug(
                     "a machine is closed while a state is pinned",
                     Invariant.OPEN_BEFORE_USE,
-                    "DiskStateMachineLifecycle.java",
+                    "DiskStateMachineHandle.java",
                     "pin.close();",
                     ""),
             bug(

@@ -1,5 +1,6 @@
 package dev.coracle.node.internal.apply;
 
+import dev.coracle.node.KeptState;
 import dev.coracle.node.internal.request.NodeRequest;
 import dev.coracle.node.internal.work.StateMachineTask;
 import dev.coracle.node.internal.work.WorkerQueues;
@@ -126,6 +127,12 @@ public final class ApplyTaskQueue {
     public void restore(SnapshotMetadata snapshot) {
         lastIndex = snapshot.index();
         add(new StateMachineTask.Restore(snapshot));
+    }
+
+    /** Queues the reopening of the state that the state machine has kept. */
+    public void resume(KeptState kept) {
+        lastIndex = kept.applied().index();
+        add(new StateMachineTask.Resume(kept));
     }
 
     /** Hands as many waiting tasks to the state machine's thread as its queue can hold, and wakes that thread. */

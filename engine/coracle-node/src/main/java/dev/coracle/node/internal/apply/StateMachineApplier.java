@@ -67,6 +67,7 @@ public final class StateMachineApplier extends ApplicationCodeWorker {
     private long appliedIndex;
     private long appliedTerm;
     private ConfState configuration;
+    private volatile @Nullable SnapshotMetadata closedAt;
 
     public StateMachineApplier(
             NodeSettings settings,
@@ -103,6 +104,11 @@ public final class StateMachineApplier extends ApplicationCodeWorker {
         return activity;
     }
 
+    /** Implements {@link dev.coracle.node.RaftNode#closedAt}. Any thread may call this. */
+    public @Nullable SnapshotMetadata closedAt() {
+        return closedAt;
+    }
+
     @Override
     protected int turn(long nowNanos) throws StorageException {
         int count = 0;
@@ -137,7 +143,7 @@ public final class StateMachineApplier extends ApplicationCodeWorker {
         Thread.interrupted();
         if (!begun) {
             begun = true;
-            if (!(next instanceof StateMachineTask.Restore)) {
+            if (!(next instanceof StateMachineTask.Restore || next instanceof StateMachineTask.Resume)) {
                 begin(StateMachineCallMonitor.Step.BEGIN, 0);
                 stateMachine.beginEmpty();
             }
@@ -147,8 +153,11 @@ public final class StateMachineApplier extends ApplicationCodeWorker {
         } else if (next instanceof StateMachineTask.Reads reads) {
             inBurst(reads.reads().size(), () -> read(reads.reads()));
         } else if (next instanceof StateMachineTask.Restore restore) {
-            begin(StateMachineCallMonitor.Step.RESTORE, restore.snapshot.index());
             restore(restore);
+        } else if (next instanceof StateMachineTask.Resume resume) {
+            begin(StateMachineCallMonitor.Step.RESUME, resume.kept().applied().index());
+            stateMachine.resume(resume.kept());
+            continueAfter(resume.kept().applied());
         } else if (next instanceof StateMachineTask.Pin pin) {
             begin(StateMachineCallMonitor.Step.PIN, appliedIndex);
             pin(pin);
@@ -230,13 +239,19 @@ public final class StateMachineApplier extends ApplicationCodeWorker {
     private void restore(StateMachineTask.Restore task) throws StorageException {
         SnapshotMetadata metadata = task.snapshot;
         long begin = clock.nanoTime();
+        begin(StateMachineCallMonitor.Step.VERIFY, metadata.index());
         try (SnapshotStore.Source source = snapshots.open(group, metadata.id())) {
-            stateMachine.restore(metadata, source.data());
+            activity.continueWith(StateMachineCallMonitor.Step.RESTORE);
+            stateMachine.restore(metadata, activity.watch(source.data()));
             task.bytes = source.size();
             observer.onSnapshotRestored(clock.nanoTime() - begin, task.bytes);
         } catch (IOException | RuntimeException e) {
             throw e.getCause() instanceof StorageException storage ? storage : restoreFailure.apply(metadata, e);
         }
+        continueAfter(metadata);
+    }
+
+    private void continueAfter(SnapshotMetadata metadata) {
         appliedIndex = metadata.index();
         appliedTerm = metadata.term();
         activity.appliedTo(appliedIndex);
@@ -253,6 +268,10 @@ public final class StateMachineApplier extends ApplicationCodeWorker {
         if (!ended) {
             ended = true;
             stateMachine.end();
+            // A call that has thrown was never left. The lifecycle does not record a failure that follows the close.
+            if (appliedIndex > 0 && lifecycle.failure() == null && !activity.isInCall()) {
+                closedAt = new SnapshotMetadata(appliedIndex, appliedTerm, configuration);
+            }
         }
         return 0;
     }

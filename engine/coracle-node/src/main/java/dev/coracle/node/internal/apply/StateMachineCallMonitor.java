@@ -1,5 +1,8 @@
 package dev.coracle.node.internal.apply;
 
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -16,6 +19,8 @@ public final class StateMachineCallMonitor {
         APPLY("applying entry "),
         READ("running a query at entry "),
         PIN("capturing a snapshot at entry "),
+        RESUME("opening the kept state at entry "),
+        VERIFY("verifying the snapshot at entry "),
         RESTORE("restoring the snapshot at entry ");
 
         private final String text;
@@ -33,6 +38,9 @@ public final class StateMachineCallMonitor {
 
     /** The last applied index. Unlike the event loop's copy, it also advances within a batch. */
     private final AtomicLong appliedIndex = new AtomicLong();
+
+    /** The number of reads from the snapshots that have been restored. */
+    private final AtomicLong restoreReads = new AtomicLong();
 
     private Step step = Step.APPLY;
     private long index;
@@ -54,6 +62,47 @@ public final class StateMachineCallMonitor {
         step = newStep;
         index = newIndex;
         steps.lazySet(steps.getPlain() + 1);
+    }
+
+    /** Moves on to the next part of the same task. */
+    void continueWith(Step newStep) {
+        step = newStep;
+        onRestoreRead();
+    }
+
+    /** Returns a view of a snapshot's data that counts each read as progress. */
+    InputStream watch(InputStream data) {
+        return new FilterInputStream(data) {
+            @Override
+            public int read() throws IOException {
+                return counted(in.read());
+            }
+
+            @Override
+            public int read(byte[] target, int offset, int length) throws IOException {
+                return counted(in.read(target, offset, length));
+            }
+
+            private int counted(int result) {
+                if (result >= 0) {
+                    onRestoreRead();
+                }
+                return result;
+            }
+        };
+    }
+
+    private void onRestoreRead() {
+        restoreReads.lazySet(restoreReads.getPlain() + 1);
+    }
+
+    public long restoreReads() {
+        return restoreReads.get();
+    }
+
+    /** Tells whether the snapshot store is verifying a snapshot, which the state machine will then restore. */
+    public boolean isVerifying() {
+        return isInCall() && step == Step.VERIFY;
     }
 
     void appliedTo(long newIndex) {

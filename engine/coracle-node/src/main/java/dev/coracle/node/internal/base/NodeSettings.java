@@ -3,6 +3,7 @@ package dev.coracle.node.internal.base;
 import dev.coracle.node.Clock;
 import dev.coracle.node.FirstSnapshotPolicy;
 import dev.coracle.node.HeartbeatNotes;
+import dev.coracle.node.KeptState;
 import dev.coracle.node.StorageObserver;
 import dev.coracle.raft.Bootstrap;
 import dev.coracle.raft.ConfState;
@@ -83,6 +84,7 @@ public final class NodeSettings implements Cloneable {
     public int keptSnapshots = 2;
     public boolean checkpoints;
     public @Nullable FirstSnapshotPolicy firstSnapshot;
+    public @Nullable KeptState keptState;
     public List<Bootstrap.Peer> bootstrap = List.of();
     public ConfState initialConfiguration = ConfState.EMPTY;
     public long firstLeader = RawNode.NONE;

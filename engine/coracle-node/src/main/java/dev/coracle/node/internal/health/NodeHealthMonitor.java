@@ -54,6 +54,11 @@ public final class NodeHealthMonitor {
     /** The number of ticks for which the state machine has had pending work without starting a new call. */
     private long stalledTicks;
 
+    private long seenRestoreReads;
+
+    /** The number of those ticks that have passed since a restore last made progress. */
+    private long hungTicks;
+
     private long recoveryTicksLeft;
     private long fullTicks;
 
@@ -84,6 +89,10 @@ public final class NodeHealthMonitor {
         boolean stalls = applier.isBusy() ? steps == seenSteps : awaitsFirstSnapshot.getAsBoolean();
         stalledTicks = stalls ? stalledTicks + 1 : 0;
         seenSteps = steps;
+        long restoreReads = activity.restoreReads();
+        boolean restores = restoreReads != seenRestoreReads || activity.isVerifying();
+        hungTicks = stalls && !restores ? hungTicks + 1 : 0;
+        seenRestoreReads = restoreReads;
         boolean stalled = 2 * stalledTicks > HANG_TIMEOUTS * electionTicks;
         recoveryTicksLeft = stalled ? RECOVERY_TIMEOUTS * electionTicks : Math.max(0, recoveryTicksLeft - 1);
         if (applierHangs() && !hung) {
@@ -101,8 +110,13 @@ public final class NodeHealthMonitor {
         return stalledTicks > 1 && activity.isInCall();
     }
 
-    public boolean applierHangs() {
+    /** Tells whether the state machine has long been unable to serve requests, because it hangs or restores. */
+    public boolean applierIsBlocked() {
         return stalledTicks > HANG_TIMEOUTS * electionTicks;
+    }
+
+    private boolean applierHangs() {
+        return hungTicks > HANG_TIMEOUTS * electionTicks;
     }
 
     private String applierText() {
@@ -142,11 +156,14 @@ public final class NodeHealthMonitor {
 
     /**
      * Describes the fault that would keep this node from serving requests as a leader: a hung disk, a hung state
-     * machine or a full disk. Returns null if there is no such fault.
+     * machine, a long restore or a full disk. Returns null if there is no such fault.
      */
     @Nullable
     public String servingFault() {
         String hanging = hangDescription();
+        if (hanging == null && applierIsBlocked()) {
+            return "it is " + activity.describe();
+        }
         return hanging == null && fullTicks > electionTicks ? Phrase.DISK_FULL.words() : hanging;
     }
 

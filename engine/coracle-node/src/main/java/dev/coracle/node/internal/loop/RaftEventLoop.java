@@ -1,5 +1,6 @@
 package dev.coracle.node.internal.loop;
 
+import dev.coracle.node.KeptState;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.SnapshotStore;
@@ -193,7 +194,8 @@ public final class RaftEventLoop extends AbstractNodeWorker {
         HardState hardState = log.recoveredState();
         SnapshotMetadata recovered = log.snapshotMetadata();
 
-        nodeState = new NodeState(hardState, recovered.index(), core.status().configuration());
+        nodeState = new NodeState(
+                hardState, log.initialApplied().index(), core.status().configuration());
         ticks = new RaftTickClock(settings);
         openRequests = new InFlightRequestTracker(settings, nodeState, requestQueue);
         writes = new OutstandingWrites(settings, hardState, log.storedCommit(), channels, ticks);
@@ -296,7 +298,11 @@ public final class RaftEventLoop extends AbstractNodeWorker {
         dispatcher = new RequestDispatcher(
                 settings, store, nodeState, openRequests, writes, proposals, proposer, batchingDelay, reads, handover);
 
-        if (recovered.index() > 0) {
+        KeptState kept = log.kept();
+        if (kept != null) {
+            schedule.resume(kept);
+            applier.resume(kept);
+        } else if (recovered.index() > 0) {
             applier.restore(recovered);
         }
     }
@@ -531,6 +537,9 @@ public final class RaftEventLoop extends AbstractNodeWorker {
                 nodeState.appliedTo(restore.snapshot.index());
                 readiness.onRestored();
                 snapshots.onRestored(restore.snapshot, restore.bytes);
+            } else if (done instanceof StateMachineTask.Resume resume) {
+                readiness.onRestored();
+                snapshots.onRestored(resume.kept().snapshot(), resume.kept().snapshotBytes());
             } else if (done instanceof StateMachineTask.Pin pin) {
                 snapshots.onPinned(pin);
             }

@@ -85,7 +85,7 @@ final class StatusReporter {
                 warnings,
                 new Vitals(
                         peers.silentPeers(),
-                        health.applierHangs() ? Math.min(0, peers.toleratedFailures()) : peers.toleratedFailures(),
+                        health.applierIsBlocked() ? Math.min(0, peers.toleratedFailures()) : peers.toleratedFailures(),
                         unappliedAge.update(nodeState.leaderCommit(), nodeState.applied(), nowNanos),
                         usableBytes == Long.MAX_VALUE ? -1 : usableBytes));
     }

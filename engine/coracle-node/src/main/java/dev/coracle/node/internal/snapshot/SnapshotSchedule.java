@@ -1,5 +1,6 @@
 package dev.coracle.node.internal.snapshot;
 
+import dev.coracle.node.KeptState;
 import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.node.internal.request.NodeRequest;
 import dev.coracle.raft.SnapshotMetadata;
@@ -132,6 +133,12 @@ public final class SnapshotSchedule {
     public void count(int sizeBytes) {
         entriesSince++;
         bytesSince += sizeBytes;
+    }
+
+    /** Counts the entries that a kept state includes, because they are not replayed. */
+    public void resume(KeptState kept) {
+        entriesSince = kept.applied().index() - newest.index();
+        bytesSince = kept.logBytes();
     }
 
     /** Tells whether a snapshot should start now, even if no caller has requested one. */

@@ -1,11 +1,13 @@
 package dev.coracle.node.internal.storage;
 
+import dev.coracle.node.KeptState;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.internal.base.NodeLifecycle;
 import dev.coracle.node.internal.base.NodeMemoryQuotas;
 import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.node.internal.work.LogReadTask;
+import dev.coracle.node.storage.TermIndex;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Entry;
@@ -15,6 +17,7 @@ import dev.coracle.raft.RawNode;
 import dev.coracle.raft.SnapshotMetadata;
 import java.util.List;
 import org.jctools.queues.atomic.SpscAtomicArrayQueue;
+import org.jspecify.annotations.Nullable;
 
 /** Reads a node's state from its log at startup, and repairs what a crash in the middle of a write may have left. */
 public final class StartupLogRecovery {
@@ -65,13 +68,28 @@ public final class StartupLogRecovery {
                 "the log ends at %d, and up to %d was committed",
                 found.lastIndex(),
                 hardState.commit());
-        long commit = hardState.commit();
+        KeptState kept = usable(settings.keptState, found);
+        // An applied entry is committed, even if the stored commit index lags behind.
+        long commit =
+                Math.max(hardState.commit(), kept == null ? 0 : kept.applied().index());
         try {
             commit = provenCommit(settings, log, commit, found.lastIndex());
         } catch (StorageException e) {
             lifecycle.fail(e);
         }
-        return new StoredLog(settings, log, found, new HardState(term, vote, commit), fetches, wakeReader, quotas);
+        return new StoredLog(
+                settings, log, found, new HardState(term, vote, commit), kept, fetches, wakeReader, quotas);
+    }
+
+    /** Returns the offered state if it ends at the recovered snapshot or at a later entry of the log, or else null. */
+    private static @Nullable KeptState usable(@Nullable KeptState offered, LogStore.Recovered found) {
+        if (offered == null || found.snapshot().index() == 0) {
+            return null;
+        }
+        return TermIndex.of(found.terms(), found.lastIndex())
+                        .holds(offered.applied().id())
+                ? new KeptState(offered.applied(), found.snapshot(), offered.snapshotBytes(), offered.logBytes())
+                : null;
     }
 
     /**

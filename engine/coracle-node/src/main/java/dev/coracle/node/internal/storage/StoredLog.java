@@ -1,5 +1,6 @@
 package dev.coracle.node.internal.storage;
 
+import dev.coracle.node.KeptState;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.internal.base.NodeLogging;
@@ -68,6 +69,7 @@ public final class StoredLog implements Storage {
     private final HardState recoveredState;
     private final long storedCommit;
     private final boolean wasEmpty;
+    private final @Nullable KeptState kept;
 
     /**
      * The index of the snapshot from which the node started. Entries up to this index may be corrupt, because the log
@@ -119,6 +121,7 @@ public final class StoredLog implements Storage {
             LogStore store,
             LogStore.Recovered recovered,
             HardState hardState,
+            @Nullable KeptState kept,
             SpscAtomicArrayQueue<LogReadTask> fetches,
             Runnable wakeReader,
             NodeMemoryQuotas quotas) {
@@ -129,6 +132,7 @@ public final class StoredLog implements Storage {
         this.fetches = fetches;
         this.wakeReader = wakeReader;
         this.recoveredState = hardState;
+        this.kept = kept;
         this.storedCommit = recovered.hardState().commit();
         this.snapshot = recovered.snapshot();
         this.recoveredIndex = snapshot.index();
@@ -169,6 +173,16 @@ public final class StoredLog implements Storage {
      */
     public boolean wasEmpty() {
         return wasEmpty;
+    }
+
+    /** Returns the state from which the state machine resumes, or null if it starts from the snapshot. */
+    public @Nullable KeptState kept() {
+        return kept;
+    }
+
+    /** Returns the entry after which the state machine begins to apply the log. Meaningful only at startup. */
+    public SnapshotMetadata initialApplied() {
+        return kept == null ? snapshot : kept.applied();
     }
 
     public SnapshotMetadata snapshotMetadata() {
@@ -480,7 +494,7 @@ public final class StoredLog implements Storage {
 
     @Override
     public InitialState initialState() {
-        return new InitialState(recoveredState, snapshot.confState());
+        return new InitialState(recoveredState, initialApplied().confState());
     }
 
     /**

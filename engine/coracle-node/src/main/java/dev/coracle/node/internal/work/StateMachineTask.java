@@ -1,5 +1,6 @@
 package dev.coracle.node.internal.work;
 
+import dev.coracle.node.KeptState;
 import dev.coracle.node.internal.request.NodeRequest;
 import dev.coracle.raft.ConfChangeV2;
 import dev.coracle.raft.ConfState;
@@ -51,6 +52,9 @@ public sealed interface StateMachineTask {
             this.snapshot = snapshot;
         }
     }
+
+    /** A task that lets the state machine continue from the state that it has kept. */
+    record Resume(KeptState kept) implements StateMachineTask {}
 
     /**
      * A task that captures an unchanging view of the state machine, from which a snapshot will be written. The view is

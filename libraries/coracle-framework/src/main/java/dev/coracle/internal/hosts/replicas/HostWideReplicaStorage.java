@@ -1,6 +1,7 @@
 package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.DiskStateMachine;
+import dev.coracle.InPlaceStateMachine;
 import dev.coracle.StateMachine;
 import dev.coracle.internal.backup.RestoredGroupLogWriter;
 import dev.coracle.internal.base.FrameworkLogging;
@@ -8,6 +9,7 @@ import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.checkpoint.CheckpointDirectories;
 import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
 import dev.coracle.internal.checkpoint.DiskStateMachineLifecycle;
+import dev.coracle.internal.checkpoint.InPlaceStateMachineLifecycle;
 import dev.coracle.internal.directory.CodecSchemaFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.VerifiedLogRangeFile;
@@ -101,6 +103,11 @@ public final class HostWideReplicaStorage {
             }
             return storage.openLog(key);
         };
+        if (applied instanceof InPlaceStateMachine<?, ?> inPlace) {
+            InPlaceStateMachineLifecycle lifecycle = new InPlaceStateMachineLifecycle(
+                    inPlace, machine, disk, storage.directoryOf(key), directory::startIds, member.log());
+            return MemberStores.ofStreams(storage.snapshots(key), lifecycle, log);
+        }
         return applied instanceof DiskStateMachine<?, ?> onDisk
                 ? MemberStores.ofCheckpoints(
                         onDisk, disk, storage.directoryOf(key), storage.snapshotFiles(key), log, member)

@@ -107,7 +107,7 @@ public record HostZoneAndCapacityReporter(
                     && group.assignment() != null
                     && engine != null
                     && votes(lifecycle)
-                    && !engine.settings().isOnDisk()) {
+                    && !engine.settings().hasWorkingDirectory()) {
                 ReplicaSizeTracker sizeTracker = engine.replica().footprint();
                 if (sizeTracker.logBytes() > Math.max(MIN_LOG_BYTES, sizeTracker.snapshotBytes() / 4)) {
                     candidates.add(new Candidate(engine, sizeTracker.logBytes()));
@@ -172,7 +172,7 @@ public record HostZoneAndCapacityReporter(
                 ReplicaSizeTracker sizeTracker = engine.replica().footprint();
                 all.add(new Stored(
                         metadata.id(),
-                        !engine.settings().isOnDisk(),
+                        !engine.settings().hasWorkingDirectory(),
                         sizeTracker.snapshotBytes(),
                         sizeTracker.logBytes()));
             }

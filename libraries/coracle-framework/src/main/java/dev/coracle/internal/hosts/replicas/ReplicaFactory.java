@@ -224,8 +224,8 @@ public final class ReplicaFactory {
             assembled.set(protocol);
             guard.watch(engine.replica().tracker());
             if (IncomingReplicaCapacityGuard.isNeeded(group, placed, files)) {
-                IncomingReplicaCapacityGuard arrival =
-                        new IncomingReplicaCapacityGuard(placed, settings.isOnDisk(), lifecycle, heap, files);
+                IncomingReplicaCapacityGuard arrival = new IncomingReplicaCapacityGuard(
+                        placed, settings.hasWorkingDirectory(), lifecycle, heap, files);
                 engine.replica().footprint().setListener(arrival);
                 engine.transfers().reception().onStep(arrival::checkDisk);
             }
