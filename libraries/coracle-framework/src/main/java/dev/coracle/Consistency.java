@@ -11,7 +11,7 @@ public enum Consistency {
     /**
      * The read is linearizable, but relies on a leader lease to avoid the round trip to a majority. The lease lasts
      * three quarters of an election timeout after the last round trip, during which no other member can become leader.
-     * A read on a follower still needs a round trip to the leader.
+     * A read on a follower or from a client still needs a round trip to the leader.
      *
      * <p>Without a valid lease, the leader first contacts a majority, which starts a new lease. This happens on the
      * first read, after a period without lease reads, after a membership change, and after an attempted leadership
@@ -23,8 +23,9 @@ public enum Consistency {
      */
     LEASE,
     /**
-     * The read sees the local member's state without contacting the leader. The result may be outdated, because the
-     * member may be lagging or partitioned from the others.
+     * The read sees one member's state without contacting the leader, and works without a majority. The result may be
+     * outdated, because the member may be lagging or partitioned from the others. A member serves no stale read while it
+     * is joining or replaying its log, or after it has learned of its removal.
      */
     STALE
 }

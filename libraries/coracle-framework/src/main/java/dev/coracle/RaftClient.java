@@ -310,6 +310,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
     private final Supplier<CompletableFuture<?>> administratorCheck;
     private final Supplier<List<Member>> members;
     private final Runnable onClose;
+    private final Consistency consistency;
 
     /**
      * Creates a client for one group that runs on hosts. The client is closed together with the {@link RaftHost} or
@@ -338,6 +339,15 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         this.administratorCheck = administratorCheck;
         this.members = members;
         this.onClose = () -> {};
+        consistency = Consistency.LINEARIZABLE;
+    }
+
+    private RaftClient(RaftClient<C, R> client, Consistency consistency) {
+        commands = client.commands;
+        administratorCheck = client.administratorCheck;
+        members = client.members;
+        onClose = client.onClose;
+        this.consistency = consistency;
     }
 
     private RaftClient(Builder<C, R> builder, World world) {
@@ -357,6 +367,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                 new MemberAdminClient(origin.cluster(), caller, worker, origin, builder.requestTimeout);
         administratorCheck = operatorCalls::checkAdministrator;
         members = () -> origin.members().members();
+        consistency = Consistency.LINEARIZABLE;
         onClose = () -> {
             operatorCalls.close();
             origin.close();
@@ -417,8 +428,20 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
     }
 
     /**
-     * Runs a linearizable query on the leader's {@link QueryableStateMachine}, waiting for up to
-     * {@link Builder#requestTimeout}. The query sees every command that was acknowledged before the call.
+     * Returns a view of this client whose {@linkplain #query queries} and {@linkplain #poll polls} have the given
+     * consistency. Commands are not affected. The view is cheap, and closing either client closes both.
+     *
+     * <p>A {@link Consistency#STALE} query runs on any member, even without a majority. It may miss this client's own
+     * commands, and may see an older state than an earlier query. Once it may have started, it is not retried, so it fails
+     * if that member fails. If no member can serve it, it runs as a linearizable query.
+     */
+    public RaftClient<C, R> withConsistency(Consistency consistency) {
+        return new RaftClient<>(this, Objects.requireNonNull(consistency, "consistency"));
+    }
+
+    /**
+     * Runs a query on the cluster's {@link QueryableStateMachine}, waiting for up to {@link Builder#requestTimeout}. By
+     * default, the query sees every command that was acknowledged before the call; see {@link #withConsistency}.
      *
      * @return a future that completes with the state machine's response, or fails with a {@link RaftException}
      */
@@ -427,13 +450,13 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
     }
 
     /**
-     * Runs a linearizable query on the leader's {@link QueryableStateMachine}, using the given timeout.
+     * Runs a query on the cluster's {@link QueryableStateMachine}, using the given timeout.
      *
      * @param timeout the maximum time to wait, greater than 0
      * @return a future that completes with the state machine's response, or fails with a {@link RaftException}
      */
     public CompletableFuture<R> query(C question, Duration timeout) {
-        return commands.query(question, timeout, false);
+        return commands.query(question, consistency, timeout, false);
     }
 
     /**
@@ -445,7 +468,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
      * @return a future that completes with the state machine's response, or fails with a {@link RaftException}
      */
     public CompletableFuture<R> poll(C question, Duration timeout) {
-        return commands.query(question, timeout, true);
+        return commands.query(question, consistency, timeout, true);
     }
 
     /**

@@ -84,6 +84,9 @@ class WaitsInApplyTest {
             entry("Raft.read/1", () -> raft.read(state -> 1)),
             entry("Raft.read/2", () -> raft.read(Consistency.STALE, state -> 1)),
             entry("Raft.read/3", () -> raft.read(Consistency.LEASE, state -> 1, PATIENCE)),
+            entry(
+                    "Raft.readAsync/3",
+                    () -> raft.readAsync(Consistency.LEASE, CompletableFuture::completedFuture, PATIENCE)),
             entry("Raft.query/2", () -> raft.query("x", PATIENCE)),
             entry("Raft.poll/2", () -> raft.poll("x", PATIENCE)),
             entry("Raft.readAt/2", () -> raft.readAt(1, state -> 1)),

@@ -1,14 +1,16 @@
 package dev.coracle.store;
 
+import dev.coracle.Consistency;
 import dev.coracle.RaftException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
  * The store's low-level key-value and lease API, which follows etcd's data model. Locks, maps and counters are built on
- * it. Every request that changes keys increments the store's revision. All requests are linearizable, and a change is
+ * it. Every request that changes keys increments the store's revision. Requests are linearizable by default, and a change is
  * applied only once, even if it is retried internally. Concurrent requests take effect in any order.
  *
  * <p>Futures complete within the request timeout. They fail with a {@link StoreException} if the store rejects the
@@ -18,6 +20,17 @@ import java.util.function.Consumer;
  * futures, but not the store, or {@code get}, {@code join} and {@code isDone} on the returned futures.
  */
 public interface Keys {
+    /**
+     * Returns a view whose {@link #get} has the given consistency. Transactions, leases and watches are not affected.
+     *
+     * <p>A {@link Consistency#STALE} get works without a majority. It may miss this process's own changes, may return an
+     * older revision than an earlier get, and may reject an existing revision as a future one.
+     */
+    default Keys withConsistency(Consistency consistency) {
+        Objects.requireNonNull(consistency, "consistency");
+        return this;
+    }
+
     /**
      * Reads a key or a range of keys. If the result is sorted by ascending key, it is fetched in several pages that all
      * reflect the same revision, and the request timeout applies to each page. A result in any other order is limited

@@ -1,14 +1,16 @@
 package dev.coracle.store;
 
+import dev.coracle.Consistency;
 import dev.coracle.RaftException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
 /**
- * A distributed map with string keys. All operations are linearizable, and a change is never applied twice. Setting a
+ * A distributed map with string keys. Operations are linearizable by default, and a change is never applied twice. Setting a
  * value without a TTL makes the entry permanent.
  *
  * <p>The synchronous methods block for up to the request timeout per request. They throw {@link StoreException} if the
@@ -57,6 +59,17 @@ public interface StoreMap<V> {
      * @throws IllegalArgumentException if the value is not such an ID
      */
     default StoreMap<V> acceptCodecShape(String shapeId) {
+        return this;
+    }
+
+    /**
+     * Returns a view of this map whose {@link #get}, {@link #size} and {@link #toMap}, and their asynchronous forms, have
+     * the given consistency. All other methods, including {@link #replace} and {@link #compute}, stay linearizable.
+     *
+     * @see Keys#withConsistency
+     */
+    default StoreMap<V> withConsistency(Consistency consistency) {
+        Objects.requireNonNull(consistency, "consistency");
         return this;
     }
 

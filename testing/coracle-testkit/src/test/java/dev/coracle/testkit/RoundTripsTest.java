@@ -81,6 +81,9 @@ class RoundTripsTest {
             assertThat(roundTripsOf(() -> follower.read(Sum::value))).isEqualTo(followerRead);
             assertThat(roundTripsOf(() -> follower.query(0L, LIMIT))).isEqualTo(followerRead);
             assertThat(roundTripsOf(() -> client.query(0L))).isEqualTo(2);
+            assertThat(roundTripsOf(
+                            () -> client.withConsistency(Consistency.STALE).query(0L)))
+                    .isEqualTo(1);
             assertThat(roundTripsOf(() -> follower.read(Consistency.STALE, Sum::value)))
                     .isZero();
         }

@@ -29,7 +29,7 @@ public final class NodeLeadership {
         loopOf(node).onLeaderStopping();
     }
 
-    private static RaftEventLoop loopOf(RaftNode node) {
+    static RaftEventLoop loopOf(RaftNode node) {
         return (RaftEventLoop) node.agents().stream()
                 .filter(RaftEventLoop.class::isInstance)
                 .findFirst()

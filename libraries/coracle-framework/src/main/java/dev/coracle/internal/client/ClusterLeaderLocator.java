@@ -86,11 +86,24 @@ final class ClusterLeaderLocator implements LeaderLocator {
         }
         // Fail the attempt with NO_LEADER, which makes the request wait until a search finds the leader.
         attempt.failed(ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, noLeaderReason));
-        requestSearch();
+        refresh();
         return null;
     }
 
-    private void requestSearch() {
+    @Override
+    public List<RequestTargetMember> replicas() {
+        MembersReply known = cluster.membersForStaleQueries();
+        return known == null
+                ? List.of()
+                : known.list().members().stream()
+                        .filter(member -> !member.address().isEmpty())
+                        .map(member -> peers.of(member.id(), known.clusterId(), member.address())
+                                .root())
+                        .toList();
+    }
+
+    @Override
+    public void refresh() {
         if (searchRequested.compareAndSet(false, true)) {
             try {
                 worker.execute(() -> {
@@ -134,6 +147,7 @@ final class ClusterLeaderLocator implements LeaderLocator {
             } else if (error == null && reply.knowsLeader()) {
                 onLeaderFound(reply);
             } else if (error == null) {
+                cluster.onNoLeader(reply);
                 List<String> foreign = pass.otherClusters();
                 noLeaderReason = reply.address() + ": no leader is known there"
                         + (foreign.isEmpty()

@@ -13,6 +13,7 @@ import dev.coracle.internal.extension.DecidingStateMachine;
 import dev.coracle.internal.extension.SchemaRecordingStateMachine;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.local.MembershipAndLeaderTracker;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LongPollResponseCallback;
 import dev.coracle.internal.rpc.MemberList;
@@ -20,7 +21,9 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.host.NodeProgress;
 import dev.coracle.node.text.Phrase;
+import dev.coracle.raft.RawNode;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -63,6 +66,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
     private final Codec<C> commands;
     private final LeaderRequestRouter route;
     private final DeferredRaftNodeReference node;
+    private final MembershipAndLeaderTracker view;
     private final long hangNanos;
     private final StaleReadPolicy staleReads;
     private final UnfinishedReads unfinished;
@@ -84,11 +88,13 @@ public final class QueryRunner<C, R extends @Nullable Object> {
             Codec<C> commands,
             LeaderRequestRouter route,
             DeferredRaftNodeReference node,
+            MembershipAndLeaderTracker view,
             long electionNanos) {
         this.machine = machine;
         this.commands = commands;
         this.route = route;
         this.node = node;
+        this.view = view;
         this.hangNanos = HANG_TIMEOUTS * electionNanos;
         unfinished = new UnfinishedReads(route);
         staleReads = new StaleReadPolicy(node, route, electionNanos);
@@ -162,30 +168,25 @@ public final class QueryRunner<C, R extends @Nullable Object> {
         }
     }
 
-    /** Called whenever this member learns of a leader. */
-    public void onLeaderKnown() {
-        if (machine instanceof EntityShardHooks) {
-            staleReads.onLeaderKnown();
-        }
-    }
-
-    /** Returns whether a stale query should run on this replica rather than on the leader. */
+    /** Returns whether a stale query should run on this replica rather than on another member. */
     public boolean servesStaleQueries() {
-        return hasUsableState()
-                && !staleReads.prefersLeader(Objects.requireNonNull(node.get()).view());
+        return hasUsableState() && !staleReads.prefersOthers(Objects.requireNonNull(node.get()));
     }
 
-    /** Returns false for a replica that is still replaying its log or joining. */
     private boolean hasUsableState() {
-        RaftNode started = node.get();
-        return started != null
-                && node.hasReplayed()
-                && started.view().configuration().voters().contains(node.id())
-                && machine instanceof EntityShardHooks shard
-                && shard.servesStaleQueries();
+        return view.servesStaleReads() && (!(machine instanceof EntityShardHooks shard) || shard.servesStaleQueries());
     }
 
-    /** Runs a query on this replica's applied state, whether or not the replica is the leader. */
+    /** Returns the leader's ID if this member keeps up with the leader, and otherwise 0. */
+    public long followedLeader() {
+        RaftNode started = node.get();
+        return started != null && NodeProgress.keepsUp(started) ? node.leader() : RawNode.NONE;
+    }
+
+    /**
+     * Runs a query on this replica's applied state, whether or not the replica is the leader. A query that does not start
+     * fails as {@code NO_LEADER}.
+     */
     public void runStale(byte[] query, long deadlineNanos, Reply<R> reply) {
         staleReads.read(deadlineNanos, ReplyCallbackFactory.onDone(reply, index -> {
             if (hasUsableState()) {

@@ -7,15 +7,15 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
+import dev.coracle.node.host.NodeProgress;
 import dev.coracle.raft.RawNode;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends stale queries to the leader, if there is one, while the local replica is blocked or has not caught up since its
- * start. Thread-safe.
+ * Leaves stale queries to other members, if there is a leader, while the local replica is blocked or has not caught up
+ * since its start. Thread-safe.
  */
 final class StaleReadPolicy {
     /** A follower whose state machine does not begin a read within this time counts as blocked. */
@@ -24,8 +24,6 @@ final class StaleReadPolicy {
     private final DeferredRaftNodeReference node;
     private final LeaderRequestRouter route;
     private final long electionNanos;
-    private final AtomicBoolean hasKnownLeader = new AtomicBoolean();
-    private volatile boolean hasCaughtUp;
 
     /** The applied index at which a read last timed out. */
     private volatile long blockedAt = -1;
@@ -39,27 +37,9 @@ final class StaleReadPolicy {
         this.electionNanos = electionNanos;
     }
 
-    void onLeaderKnown() {
-        if (!hasKnownLeader.getAndSet(true)) {
-            route.schedule(this::awaitCatchUp, 0);
-        }
-    }
-
-    private void awaitCatchUp() {
-        Runnable retry = () -> route.schedule(this::awaitCatchUp, BLOCKED_NANOS);
-        RaftNode started = node.get();
-        if (route.hasStopped()) {
-            return;
-        } else if (started == null) {
-            retry.run();
-            return;
-        }
-        started.read(
-                route.nanoTime() + 10 * electionNanos,
-                ReplyCallbackFactory.of(index -> hasCaughtUp = true, failure -> retry.run()));
-    }
-
-    boolean prefersLeader(NodeView view) {
+    boolean prefersOthers(RaftNode started) {
+        NodeView view = started.view();
+        boolean hasCaughtUp = NodeProgress.hasKeptUp(started);
         if (view.leader() != RawNode.NONE) {
             return !hasCaughtUp || (view.applied() == blockedAt && view.commit() > blockedAt);
         } else if (hasCaughtUp) {

@@ -60,6 +60,11 @@ public final class MembershipAndLeaderTracker {
         return List.copyOf(stored);
     }
 
+    /** Returns false while this member is joining or replaying its log, and after its removal. */
+    public boolean servesStaleReads() {
+        return node.hasReplayed() && replica.membership().configuration().contains(node.id());
+    }
+
     /** Returns the known addresses of the other members. */
     public List<String> otherAddresses() {
         return members().stream()

@@ -89,9 +89,6 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
         successors.onLeader(leader, term);
         preference.onLeadership(leader == node.id() ? term : 0);
         effects.onLeader(leader, term);
-        if (leader != RawNode.NONE) {
-            queries.onLeaderKnown();
-        }
         if (leader != node.id()) {
             // Notify the pending queries on this thread, because the worker thread may be blocked on the disk. If a
             // query hangs on this member, its client must learn that before it retries the query on the new leader.

@@ -4,6 +4,7 @@ import dev.coracle.Codec;
 import dev.coracle.Consistency;
 import dev.coracle.effects.Once;
 import dev.coracle.internal.application.ApplicationCodeInvoker;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -141,7 +142,19 @@ final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
 
     void handle(long from, int kind, ByteReader in, Responder responder) throws MalformedException {
         LeaderTaskCodec.Head head = LeaderTaskCodec.Head.read(in);
+        ByteReader.require(
+                !head.ownState() || kind == CallKind.QUERY.number() || kind == CallKind.RESULT_SHAPE.number(),
+                "relayed",
+                "only the leader serves this kind of request");
         switch (CallKind.of(kind)) {
+            case QUERY -> {
+                QueryTask<R> query = new QueryTask<>(in.rest(), settings.results, queries, false);
+                if (head.ownState()) {
+                    queryStale(query, deadlineOf(head), responder);
+                } else {
+                    perform(head, query, CommandAppendPreconditions.USUAL, responder);
+                }
+            }
             case PROPOSE -> {
                 byte[] data = in.rest();
                 CommandAppendPreconditions needed = check(data);
@@ -219,7 +232,6 @@ final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
         return switch (CallKind.of(kind)) {
             case JOIN_TICKET -> ReserveMemberIdTask.read(in);
             case JOIN -> JoinTask.read(in);
-            case QUERY -> new QueryTask<>(in.rest(), settings.results, queries, false);
             case LEASE_QUERY -> new QueryTask<>(in.rest(), settings.results, queries, false, Consistency.LEASE);
             case FOLLOWER_QUERY -> {
                 FollowerTerm sender = FollowerTerm.read(in);
@@ -250,10 +262,24 @@ final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
         };
     }
 
+    private long deadlineOf(LeaderTaskCodec.Head head) {
+        return route.nanoTime() + Math.min(head.leftNanos(), MAX_TIMEOUT_NANOS);
+    }
+
+    private void queryStale(QueryTask<R> task, long deadlineNanos, Responder responder) {
+        Reply<R> reply = new EncodingReply<>(task, deadlineNanos, responder, true);
+        if (queries.servesStaleQueries()) {
+            queries.runStale(task.query(), deadlineNanos, reply);
+        } else {
+            reply.failed(ReplyCallbackFactory.failure(
+                    Failure.Kind.NO_LEADER, MemberIds.nameOf(node.id()) + " is joining, catching up or blocked"));
+        }
+    }
+
     private <T extends @Nullable Object> void perform(
             LeaderTaskCodec.Head head, LeaderTask<T> task, CommandAppendPreconditions needed, Responder responder) {
-        long deadlineNanos = route.nanoTime() + Math.min(head.leftNanos(), MAX_TIMEOUT_NANOS);
-        Reply<T> reply = new EncodingReply<>(task, deadlineNanos, responder);
+        long deadlineNanos = deadlineOf(head);
+        Reply<T> reply = new EncodingReply<>(task, deadlineNanos, responder, false);
         LeaderTaskContext local = context.get();
         if (local == null) {
             reply.failed(node.notRunning());
@@ -269,7 +295,7 @@ final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
                         .thenAccept(answer -> responder.answer(
                                 head.namesLeader() ? new LeaderTaskCodec.Relayed(leader, answer).encode() : answer));
             });
-        } else if (local.node().view().leader() != node.id()) {
+        } else if (!head.ownState() && local.node().view().leader() != node.id()) {
             // This node is not the leader. Tell the caller which node is, so that the caller can retry there.
             reply.failed(local.notLeader(node.leader()));
         } else {
@@ -283,8 +309,10 @@ final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
         private final LeaderTask<T> task;
         private final long deadlineNanos;
         private final Responder responder;
+        private final boolean isStaleQuery;
 
-        EncodingReply(LeaderTask<T> task, long deadlineNanos, Responder responder) {
+        EncodingReply(LeaderTask<T> task, long deadlineNanos, Responder responder, boolean isStaleQuery) {
+            this.isStaleQuery = isStaleQuery;
             this.task = task;
             this.deadlineNanos = deadlineNanos;
             this.responder = responder;
@@ -293,6 +321,10 @@ final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
         @Override
         public void done(T result) {
             byte[] answer = LeaderTaskCodec.result(task, result, settings.group);
+            if (isStaleQuery) {
+                // Tell the client whether to look for a member with a fresher state.
+                answer = new LeaderTaskCodec.Relayed(queries.followedLeader(), answer).encode();
+            }
             if (task.kind().isQuery()) {
                 responder.answerOrRepeat(answer, Duration.ofNanos(deadlineNanos - route.nanoTime()));
             } else {

@@ -107,8 +107,23 @@ public final class LocalReadService<S> {
         return switch (consistency) {
             case LINEARIZABLE -> RaftNode::read;
             case LEASE -> RaftNode::leaseRead;
-            case STALE -> RaftNode::staleRead;
+            case STALE -> this::staleRead;
         };
+    }
+
+    /** Starts a stale read once this member has joined and has replayed its log. */
+    private void staleRead(RaftNode running, long deadlineNanos, Reply<Long> reply) {
+        long leftNanos = deadlineNanos - timing.nanoTime();
+        if (node.hasStopped()) {
+            reply.failed(node.notRunning());
+        } else if (view.servesStaleReads()) {
+            running.staleRead(deadlineNanos, reply);
+        } else if (leftNanos <= 0) {
+            reply.failed(ReplyCallbackFactory.failure(
+                    Failure.Kind.TIMED_OUT, "the member is still joining or replaying its log"));
+        } else {
+            timer.schedule(() -> staleRead(running, deadlineNanos, reply), Math.min(leftNanos, timing.tickNanos()));
+        }
     }
 
     public <T extends @Nullable Object> CompletableFuture<T> readAt(

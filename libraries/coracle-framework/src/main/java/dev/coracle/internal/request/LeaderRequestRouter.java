@@ -4,7 +4,6 @@ import dev.coracle.node.Failure;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** Delivers requests to the leader, and holds ("parks") the requests that are waiting for a retry. Thread-safe. */
@@ -16,7 +15,6 @@ public abstract class LeaderRequestRouter {
     public final Map<Object, Object> attachments = new ConcurrentHashMap<>();
 
     private final RequestRetryQueue parked;
-    private final AtomicLong attempts = new AtomicLong();
 
     // Leaking "this" is safe, because the watchdog's constructor only stores the reference.
     @SuppressWarnings("this-escape")
@@ -57,6 +55,11 @@ public abstract class LeaderRequestRouter {
      */
     public abstract <T extends @Nullable Object> void send(RetryingRequest<T> attempt, long leftNanos);
 
+    /** Returns a router whose queries may be served by any member. */
+    public LeaderRequestRouter forStaleQueries() {
+        return this;
+    }
+
     public final RequestDeadlineWatchdog overruns() {
         return watchdog;
     }
@@ -66,7 +69,7 @@ public abstract class LeaderRequestRouter {
     }
 
     final long nextAttempt() {
-        return attempts.incrementAndGet();
+        return parked.nextNumber();
     }
 
     /** Schedules a retry after a delay. The retry happens earlier if the leader changes. */

@@ -52,9 +52,12 @@ public final class LeaderTaskCodec {
 
     /**
      * The value of a request's {@code relayed} byte that tells a follower to forward the request to the leader, and to
-     * add the leader's ID to the response. The other values are 0 (do not forward) and 1 (only forward).
+     * add the leader's ID to the response. The lower values are 0 (do not forward) and 1 (only forward).
      */
     private static final int NAMING_RELAY = 2;
+
+    /** The value of a request's {@code relayed} byte that tells any member to respond from its own state. */
+    private static final int OWN_STATE = 3;
 
     /**
      * The first byte of a response that a follower has relayed. It is followed by the leader's ID and the leader's own
@@ -80,15 +83,17 @@ public final class LeaderTaskCodec {
      * @param relayed whether a follower should forward the request to the leader
      * @param namesLeader whether the forwarding follower should respond with a {@link Relayed}; set only in requests to
      *     hosts
+     * @param ownState whether the receiver should respond from its own state, even if it is not the leader
      * @param leftNanos the time until the deadline
      */
-    public record Head(boolean relayed, boolean namesLeader, long leftNanos) {
+    public record Head(boolean relayed, boolean namesLeader, boolean ownState, long leftNanos) {
         public static Head read(ByteReader in) throws MalformedException {
             int relay = in.int8("relayed");
-            if (relay > NAMING_RELAY) {
-                throw new MalformedException("relayed", relay + " must be 0, 1 or 2");
+            if (relay > OWN_STATE) {
+                throw new MalformedException("relayed", relay + " must be 0, 1, 2 or 3");
             }
-            Head head = new Head(relay != 0, relay == NAMING_RELAY, in.int64("leftNanos"));
+            Head head = new Head(
+                    relay != 0 && relay != OWN_STATE, relay == NAMING_RELAY, relay == OWN_STATE, in.int64("leftNanos"));
             if (head.leftNanos <= 0) {
                 throw new MalformedException("leftNanos", head.leftNanos + " must be greater than 0");
             }
@@ -98,7 +103,7 @@ public final class LeaderTaskCodec {
 
     /**
      * The response that a follower returns to a hosted group's client after forwarding the client's request. It
-     * consists of the leader's ID and the leader's own encoded response.
+     * consists of the leader's ID and the leader's own encoded response. The result of a stale query has the same form.
      */
     public record Relayed(long leader, byte[] reply) {
         public byte[] encode() {
@@ -124,9 +129,15 @@ public final class LeaderTaskCodec {
 
     /** Encodes a request that consists of a header (see {@link Head}) followed by the task. */
     static byte[] request(LeaderTask<?> task, boolean relayed, boolean namesLeader, long leftNanos) {
-        ByteWriter out = new ByteWriter()
-                .int8(!relayed ? 0 : namesLeader ? NAMING_RELAY : 1)
-                .int64(leftNanos);
+        return request(task, !relayed ? 0 : namesLeader ? NAMING_RELAY : 1, leftNanos);
+    }
+
+    static byte[] requestForOwnState(LeaderTask<?> task, long leftNanos) {
+        return request(task, OWN_STATE, leftNanos);
+    }
+
+    private static byte[] request(LeaderTask<?> task, int relay, long leftNanos) {
+        ByteWriter out = new ByteWriter().int8(relay).int64(leftNanos);
         task.write(out);
         return out.toByteArray();
     }

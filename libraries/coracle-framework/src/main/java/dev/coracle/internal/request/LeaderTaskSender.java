@@ -31,6 +31,13 @@ public final class LeaderTaskSender {
         return send(caller, clusterId, address, task, request, leftNanos);
     }
 
+    /** Sends a query, or a request for a schema, once to a member that responds from its own state. */
+    public static CompletableFuture<byte[]> sendForOwnState(
+            Caller caller, long clusterId, String address, LeaderTask<?> task, long leftNanos) {
+        byte[] request = LeaderTaskCodec.requestForOwnState(task, RetryingRequest.forwardedTimeout(leftNanos));
+        return send(caller, clusterId, address, task, request, leftNanos);
+    }
+
     private static CompletableFuture<byte[]> send(
             Caller caller, long clusterId, String address, LeaderTask<?> task, byte[] request, long leftNanos) {
         Duration timeout = Duration.ofNanos(leftNanos);

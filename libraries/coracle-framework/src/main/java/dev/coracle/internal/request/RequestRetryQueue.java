@@ -3,11 +3,18 @@ package dev.coracle.internal.request;
 import dev.coracle.node.Failure;
 import java.util.List;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** Holds the requests to one group's leader that are waiting for a retry. Thread-safe. */
 public final class RequestRetryQueue {
     /** The waiting requests by sequence number, so that the oldest is retried first. */
     private final ConcurrentSkipListMap<Long, RetryingRequest<?>> attempts = new ConcurrentSkipListMap<>();
+
+    private final AtomicLong lastNumber = new AtomicLong();
+
+    long nextNumber() {
+        return lastNumber.incrementAndGet();
+    }
 
     void add(RetryingRequest<?> attempt) {
         attempts.put(attempt.number(), attempt);

@@ -2,6 +2,7 @@ package dev.coracle.internal.route;
 
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.node.RaftNode;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Locates the leader of one group. Implementations are thread-safe. */
@@ -17,6 +18,14 @@ public interface LeaderLocator {
 
     /** Returns whether the member with the given ID is known to be the leader. */
     boolean knowsLeader(long expected);
+
+    /** Returns the group's members, as far as they are known, even if the group has no leader. */
+    default List<RequestTargetMember> replicas() {
+        return List.of();
+    }
+
+    /** Starts to look up the group's current members. */
+    default void refresh() {}
 
     /** Returns the node of this process that is a member of the given cluster, or null if there is none. */
     default @Nullable RaftNode localNode(long clusterId) {

@@ -46,6 +46,7 @@ public final class RemoteRequestRouter extends LeaderRequestRouter {
 
     private final LeaderLocator locator;
     private final @Nullable ClientSchemaCheck schemas;
+    private final RemoteRequestRouter stale;
 
     /**
      * Creates the router for one group's requests.
@@ -66,6 +67,19 @@ public final class RemoteRequestRouter extends LeaderRequestRouter {
         this.limit = limit;
         terms = new FollowerTermAttacher(locator);
         schemas = schema.isNone() ? null : new ClientSchemaCheck(this, schema);
+        stale = servesStaleQueries()
+                ? this
+                : new RemoteRequestRouter(
+                        sender, new StaleReadLocator(locator, sender), parked, results, limit, schema);
+    }
+
+    boolean servesStaleQueries() {
+        return locator instanceof StaleReadLocator;
+    }
+
+    @Override
+    public LeaderRequestRouter forStaleQueries() {
+        return stale;
     }
 
     @Override
@@ -129,6 +143,7 @@ public final class RemoteRequestRouter extends LeaderRequestRouter {
     public void close() {
         parked().stopAll(notRunning());
         overruns().check();
+        stale.overruns().check();
         closed.complete(true);
     }
 }

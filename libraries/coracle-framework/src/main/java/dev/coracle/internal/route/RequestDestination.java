@@ -22,6 +22,11 @@ public interface RequestDestination {
     /** Returns whether this destination may forward the request to the leader instead of performing it. */
     boolean relays();
 
+    /** Returns whether this destination responds from its own state, which may be stale. */
+    default boolean servesOwnState() {
+        return false;
+    }
+
     /** Returns whether the {@code LeaderLocator} would still choose this destination for a new request. */
     boolean isCurrent();
 

@@ -30,12 +30,17 @@ public final class RequestTargetMember {
      */
     private long nextAskNanos;
 
+    /** The time until which the member gets no stale queries, because it has declined one. */
+    volatile long avoidedUntilNanos;
+
     public RequestTargetMember(RequestClockAndTimeouts sender, MonitoredPeer peer, Caller caller, long clusterId) {
         this.sender = sender;
         this.peer = peer;
         this.caller = caller;
         this.clusterId = clusterId;
         nextAskNanos = sender.clock().nanoTime();
+        // An attempt that creates this object has begun a little earlier.
+        avoidedUntilNanos = nextAskNanos - ASK_TIMEOUT.toNanos();
     }
 
     /**

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import dev.coracle.ClientSession;
 import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
+import dev.coracle.Consistency;
 import dev.coracle.Internals;
 import dev.coracle.Member;
 import dev.coracle.RaftException;
@@ -206,7 +207,8 @@ class RetryingRequestTest {
         script.answer(
                 LeaderTaskCodec.failure(failure(Failure.Kind.TIMED_OUT)),
                 LeaderTaskCodec.failure(failure(Failure.Kind.COMMAND_REFUSED)));
-        assertThat(certainty(requests.query("x", requests.timeout(), false))).isEqualTo(NOT_DONE);
+        assertThat(certainty(requests.query("x", Consistency.LINEARIZABLE, requests.timeout(), false)))
+                .isEqualTo(NOT_DONE);
     }
 
     @Test

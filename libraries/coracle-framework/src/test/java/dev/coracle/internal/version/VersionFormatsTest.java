@@ -84,7 +84,7 @@ class VersionFormatsTest {
         assertThat(task.kind().number()).isEqualTo(51);
         assertThat(LeaderTaskCodec.request(task, false, 9)).isEqualTo(request);
         ByteReader in = new ByteReader(request);
-        assertThat(LeaderTaskCodec.Head.read(in)).isEqualTo(new LeaderTaskCodec.Head(false, false, 9));
+        assertThat(LeaderTaskCodec.Head.read(in)).isEqualTo(new LeaderTaskCodec.Head(false, false, false, 9));
         assertThat(RaiseMinimumVersionTask.read(in, null)).isEqualTo(task);
     }
 

@@ -18,12 +18,11 @@ import java.util.stream.LongStream;
 /** The members or hosts of one version, which read and query a sum. It runs on a release's jars and on this build's. */
 public final class ReadParticipant implements Side, AutoCloseable {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
-    private static final GroupType<Long, Long, Total> TYPE =
+    static final GroupType<Long, Long, Total> TYPE =
             GroupType.of("total", group -> new Total(), Codec.int64(), Codec.int64());
 
     /** A query returns the sum plus its argument, which shows that the argument has arrived intact. */
-    private static final class Total extends ValueStateMachine<Long, Long, Long>
-            implements QueryableStateMachine<Long, Long> {
+    static final class Total extends ValueStateMachine<Long, Long, Long> implements QueryableStateMachine<Long, Long> {
         Total() {
             super(0L, Codec.int64(), (sum, number) -> new Next<>(sum + number, sum + number));
         }
@@ -48,6 +47,10 @@ public final class ReadParticipant implements Side, AutoCloseable {
     public String perform(String... order) throws Exception {
         if (order[0].equals("start")) {
             members.add(start(Boolean.parseBoolean(order[1]), order[2], Path.of(order[3]), order[4]));
+            return "";
+        }
+        if (order[0].equals("stop")) {
+            members.remove(members.size() - 1).stop().run();
             return "";
         }
         Running member = members.get(members.size() - 1);

@@ -43,6 +43,7 @@ class HarnessBugsMachineryTest {
                 PodBugs.ALL,
                 LostMemberBugs.ALL,
                 LeadershipBugs.ALL,
+                ConsistencyBugs.ALL,
                 HostBugs.ALL,
                 EffectBugs.ALL,
                 BankBugs.ALL,

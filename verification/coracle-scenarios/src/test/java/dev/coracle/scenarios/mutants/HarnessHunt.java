@@ -117,6 +117,9 @@ final class HarnessHunt {
         if (LeadershipBugs.ALL.contains(mutant)) {
             return "leadership";
         }
+        if (ConsistencyBugs.ALL.contains(mutant)) {
+            return "consistency";
+        }
         if (FileStateBugs.ALL.contains(mutant)) {
             return "files";
         }

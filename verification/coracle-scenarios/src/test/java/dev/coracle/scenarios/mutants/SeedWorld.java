@@ -1,5 +1,6 @@
 package dev.coracle.scenarios.mutants;
 
+import dev.coracle.scenarios.ConsistencySimulation;
 import dev.coracle.scenarios.FirstStartScenario;
 import dev.coracle.scenarios.LeadershipSimulation;
 import dev.coracle.scenarios.LostMemberSimulation;
@@ -25,6 +26,10 @@ public final class SeedWorld {
                 LeadershipSimulation.run(seed);
                 return "";
             }
+            if (kind.equals("consistency")) {
+                ConsistencySimulation.run(seed);
+                return "";
+            }
             if (kind.equals("files")) {
                 FirstStartScenario.run(seed);
                 return "";
@@ -44,6 +49,8 @@ public final class SeedWorld {
         } catch (LostMemberSimulation.BrokenPromise found) {
             return found.promise.name();
         } catch (LeadershipSimulation.BrokenPromise found) {
+            return found.promise.name();
+        } catch (ConsistencySimulation.BrokenPromise found) {
             return found.promise.name();
         } catch (Violation found) {
             if (found.invariant() == Invariant.SIMULATION) {

@@ -10,7 +10,8 @@ import dev.coracle.raft.Message;
 /**
  * Decides whether this node is ready for requests. A ready node knows a leader, waits for no snapshot, and applies
  * committed entries promptly. To measure promptness, this class notes the leader's current commit index, and times how
- * long this node takes to apply the entries up to that index. Used only by the node's event loop.
+ * long this node takes to apply the entries up to that index. Used only by the node's event loop, except
+ * for {@link #keepsUp} and {@link #hasKeptUp}.
  */
 public final class NodeReadinessCheck {
     private static final long NO_TARGET = -1;
@@ -62,6 +63,9 @@ public final class NodeReadinessCheck {
      */
     private boolean restoring;
 
+    private volatile boolean keepsUp;
+    private volatile boolean hasKeptUp;
+
     public NodeReadinessCheck(
             NodeSettings settings, NodeState nodeState, RaftTickClock ticks, StoredLog log, NodeHealthMonitor health) {
         this.electionTicks = settings.electionTicks;
@@ -103,6 +107,32 @@ public final class NodeReadinessCheck {
             targetTick = ticks.now();
             lastIndexAtTarget = log.lastIndex();
         }
+        if (keepsUp != (isPrompt() && !isLeaderSilent())) {
+            keepsUp = !keepsUp;
+            hasKeptUp = true;
+        }
+    }
+
+    /** Tells whether the node had a responsive leader at the last {@link #update}, and applied its commits promptly. */
+    public boolean keepsUp() {
+        return keepsUp;
+    }
+
+    /** Tells whether {@link #keepsUp} has ever been true. */
+    public boolean hasKeptUp() {
+        return hasKeptUp;
+    }
+
+    private boolean isPrompt() {
+        return caughtUp && !isOverdue() && (receivesAppends || !lacksEntries());
+    }
+
+    private boolean lacksEntries() {
+        return !nodeState.isLeader() && log.lastIndex() < nodeState.leaderCommit();
+    }
+
+    private boolean isLeaderSilent() {
+        return !nodeState.isLeader() && ticks.now() - lastHeardTick > NodeHealthMonitor.HANG_TIMEOUTS * electionTicks;
     }
 
     /** Tells whether the node had caught up at the last {@link #update}. */
@@ -126,7 +156,7 @@ public final class NodeReadinessCheck {
         if (!nodeState.knowsLeader()) {
             return Phrase.NO_LEADER.words();
         }
-        if (!nodeState.isLeader() && ticks.now() - lastHeardTick > NodeHealthMonitor.HANG_TIMEOUTS * electionTicks) {
+        if (isLeaderSilent()) {
             // Report a long-silent leader as missing. A voter forgets such a leader when it starts an election, but a
             // learner never starts one.
             return Phrase.NO_LEADER.words() + ": the last one has not responded for three election timeouts";
@@ -134,14 +164,13 @@ public final class NodeReadinessCheck {
         if (restoring || nodeState.applied() < snapshotIndex) {
             return "it is restoring the snapshot at entry " + snapshotIndex;
         }
-        boolean lacksEntries = !nodeState.isLeader() && log.lastIndex() < nodeState.leaderCommit();
-        if (caughtUp && !isOverdue() && (receivesAppends || !lacksEntries)) {
+        if (isPrompt()) {
             return "";
         }
         if (target == NO_TARGET) {
             return "it has not yet received the leader's commit index";
         }
         return "it is " + (nodeState.leaderCommit() - nodeState.applied()) + " entries behind"
-                + (lacksEntries ? ", and awaits them or a snapshot" : "");
+                + (lacksEntries() ? ", and awaits them or a snapshot" : "");
     }
 }

@@ -316,6 +316,10 @@ public final class RaftEventLoop extends AbstractNodeWorker {
         return declinesLeadership;
     }
 
+    public NodeReadinessCheck readiness() {
+        return readiness;
+    }
+
     public void setSuccessorProbe(Function<List<Long>, CompletableFuture<Long>> probe) {
         handover.setSuccessorProbe(probe);
     }

@@ -5,6 +5,7 @@ import dev.coracle.internal.base.GroupNames;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.client.ClientClusterMembershipTracker;
+import dev.coracle.internal.client.ClientClusterMembershipTracker.MembersReply;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.request.RequestRetryQueue;
@@ -12,10 +13,12 @@ import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.route.MonitoredPeer;
 import dev.coracle.internal.route.MonitoredPeerRegistry;
 import dev.coracle.internal.route.RequestDestination;
+import dev.coracle.internal.route.RequestTargetMember;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -103,21 +106,36 @@ public final class ClientGroupLocator extends GroupLeaderHostLocator implements 
         if (deleted) {
             attempt.giveUp(ReplyCallbackFactory.refused(GroupNames.deleted(name())));
             return null;
+        } else if (known != null && hostsOf(known) != null && attempt.task() instanceof LocateGroupTask task) {
+            attempt.onReply(LeaderTaskCodec.result(task, VoidResult.DONE, ""), RawNode.NONE);
+            return null;
         } else if (known == null || known.rootId != cluster.id()) {
             park(attempt, noLeaderReason);
-            return null;
-        } else if (attempt.task() instanceof LocateGroupTask task) {
-            attempt.onReply(LeaderTaskCodec.result(task, VoidResult.DONE, ""), RawNode.NONE);
             return null;
         }
         return choose(attempt, nowNanos, known.metadata);
     }
 
     @Override
+    public List<RequestTargetMember> replicas() {
+        Place known = place;
+        return known == null ? List.of() : replicasOf(known.metadata);
+    }
+
+    /** Returns the hosts that have reported a location, or null if they are not this client's cluster. */
+    private @Nullable List<Member> hostsOf(Place known) {
+        MembersReply hosts = cluster.membersForStaleQueries();
+        return hosts != null && hosts.clusterId() == known.rootId ? hosts.list().members() : null;
+    }
+
+    @Override
     protected @Nullable MonitoredPeer peer(long host) {
         Place known = place;
-        for (Member member : cluster.members().members()) {
-            if (known != null && member.id() == host && !member.address().isEmpty()) {
+        if (known == null) {
+            return null;
+        }
+        for (Member member : Objects.requireNonNullElse(hostsOf(known), List.<Member>of())) {
+            if (member.id() == host && !member.address().isEmpty()) {
                 return peers.of(host, known.rootId, member.address());
             }
         }

@@ -15,6 +15,7 @@ import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.world.Caller;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -158,13 +159,33 @@ public abstract class GroupLeaderHostLocator implements LeaderLocator {
     }
 
     protected final RequestDestination toHost(long host, MonitoredPeer peer, GroupMetadata group, boolean relays) {
+        long leader = leader();
+        return new ToHost(this, targetOn(host, peer, group), host, relays && leader != 0 ? leader : host, relays);
+    }
+
+    private RequestTargetMember targetOn(long host, MonitoredPeer peer, GroupMetadata group) {
         RequestTargetMember target = targets.get(host);
         if (target == null || !target.peer.equals(peer) || target.clusterId != group.clusterId()) {
             target = new RequestTargetMember(sender, peer, caller(peer), group.clusterId());
             targets.put(host, target);
         }
-        long leader = leader();
-        return new ToHost(this, target, host, relays && leader != 0 ? leader : host, relays);
+        return target;
+    }
+
+    protected final List<RequestTargetMember> replicasOf(GroupMetadata group) {
+        List<RequestTargetMember> replicas = new ArrayList<>();
+        for (ReplicaMetadata replica : group.replicas()) {
+            MonitoredPeer peer = peer(replica.host());
+            if (peer != null) {
+                replicas.add(targetOn(replica.host(), peer, group));
+            }
+        }
+        return replicas;
+    }
+
+    @Override
+    public final void refresh() {
+        lookUp();
     }
 
     private boolean isVouched(long leader, long nowNanos) {

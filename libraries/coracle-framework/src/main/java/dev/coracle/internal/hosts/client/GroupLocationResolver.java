@@ -170,12 +170,22 @@ public final class GroupLocationResolver {
                         && location.metadata().replicas().size() < hosts)) {
             cluster.bindToHosts(host);
         }
-        if (host.clusterId() != cluster.id()) {
-            suspectBystanders(host, reply);
-            throw new CompletionException(new IOException(host.address() + ": no leader is known there"));
-        }
         Map<String, GroupLocations.Location> found = new HashMap<>();
         reply.found().forEach(location -> found.put(location.metadata().name(), location));
+        if (host.clusterId() != cluster.id()) {
+            suspectBystanders(host, reply);
+            if (cluster.id() == 0) {
+                // The client stays unbound, but stale queries can use the locations.
+                cluster.onNoLeader(host);
+                for (int i = 0; i < names.size(); i++) {
+                    GroupLocations.Location location = found.get(names.get(i));
+                    if (location != null) {
+                        lookups.get(i).found(host.clusterId(), location);
+                    }
+                }
+            }
+            throw new CompletionException(new IOException(host.address() + ": no leader is known there"));
+        }
         boolean knowsAll = true;
         for (int i = 0; i < names.size(); i++) {
             GroupLocations.Location location = found.get(names.get(i));

@@ -6,6 +6,8 @@ import dev.coracle.internal.records.ClientSchema;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.route.LeaderLocator;
 import dev.coracle.internal.route.RequestDestination;
+import dev.coracle.internal.route.RequestTargetMember;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +43,18 @@ public record StoreLeaderLocator(ClientClusterMembershipTracker cluster, LeaderL
             }
         }
         return group.locate(attempt, nowNanos);
+    }
+
+    @Override
+    public List<RequestTargetMember> replicas() {
+        List<RequestTargetMember> standalone = members.replicas();
+        // Check the kind last, as locate() does.
+        return isHosted() ? group.replicas() : standalone;
+    }
+
+    @Override
+    public void refresh() {
+        (isHosted() ? group : members).refresh();
     }
 
     @Override

@@ -22,6 +22,7 @@ import dev.coracle.internal.route.InProcessRpcCaller;
 import dev.coracle.internal.route.MonitoredPeer;
 import dev.coracle.internal.route.MonitoredPeerRegistry;
 import dev.coracle.internal.route.RequestDestination;
+import dev.coracle.internal.route.RequestTargetMember;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.world.Caller;
@@ -29,6 +30,7 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.raft.RawNode;
 import dev.coracle.transport.grpc.internal.spi.CallHandler;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -124,6 +126,12 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
                 || task instanceof FetchSchemaTask
                 || task instanceof OutboxAdminTask
                 || task instanceof EffectQueryTask<?>;
+    }
+
+    @Override
+    public List<RequestTargetMember> replicas() {
+        GroupMetadata group = lifecycle.metadata();
+        return group == null || lifecycle.isDeleted() ? List.of() : replicasOf(group);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.coracle.store.internal.client;
 
+import dev.coracle.Consistency;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.Op;
 import dev.coracle.store.Result;
@@ -13,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads a key range page by page, in ascending key order and at a single revision. */
 public final class PagedKeyRangeRead {
-    /** How many times a read of the latest revision restarts because that revision was compacted during the read. */
+    /** How many times a read of the latest revision restarts because a later page cannot be read at that revision. */
     private static final int MAX_RESTARTS = 3;
 
     /** The combined result of all pages, and the ID of the cluster that returned it. */
@@ -21,6 +22,7 @@ public final class PagedKeyRangeRead {
 
     private final StoreRequestSender requests;
     private final Op.Get whole;
+    private final Consistency consistency;
     private final CompletableFuture<Content> outcome = new CompletableFuture<>();
 
     // No locking is needed: the callbacks of the page requests run one at a time.
@@ -28,13 +30,14 @@ public final class PagedKeyRangeRead {
     private Result.@Nullable Get first;
     private int restarts;
 
-    private PagedKeyRangeRead(StoreRequestSender requests, Op.Get whole) {
+    private PagedKeyRangeRead(StoreRequestSender requests, Op.Get whole, Consistency consistency) {
         this.requests = requests;
         this.whole = whole;
+        this.consistency = consistency;
     }
 
-    public static CompletableFuture<Content> of(StoreRequestSender requests, Op.Get get) {
-        PagedKeyRangeRead read = new PagedKeyRangeRead(requests, get);
+    public static CompletableFuture<Content> of(StoreRequestSender requests, Op.Get get, Consistency consistency) {
+        PagedKeyRangeRead read = new PagedKeyRangeRead(requests, get, consistency);
         read.fetch(get);
         return read.outcome;
     }
@@ -42,13 +45,11 @@ public final class PagedKeyRangeRead {
     private void fetch(Op.Get rest) {
         requests.scheduler()
                 .whenDone(
-                        requests.ask(new Request.Page(rest)),
+                        requests.ask(new Request.Page(rest), consistency),
                         (reply, failure) -> {
                             if (failure == null) {
                                 onPage((StoreResponse.Ran) reply);
-                            } else if (StoreExceptionFactory.is(StoreException.Kind.COMPACTED, failure)
-                                    && whole.revision() <= 0
-                                    && restarts++ < MAX_RESTARTS) {
+                            } else if (lacksRevision(failure) && whole.revision() <= 0 && restarts++ < MAX_RESTARTS) {
                                 entries.clear();
                                 first = null;
                                 fetch(whole);
@@ -57,6 +58,13 @@ public final class PagedKeyRangeRead {
                             }
                         },
                         StoreCallbackScheduler.failing(outcome));
+    }
+
+    /** The pages of a stale read may come from different members, of which a later one may lag further behind. */
+    private boolean lacksRevision(Throwable failure) {
+        return StoreExceptionFactory.is(StoreException.Kind.COMPACTED, failure)
+                || (consistency == Consistency.STALE
+                        && StoreExceptionFactory.is(StoreException.Kind.FUTURE_REVISION, failure));
     }
 
     private void onPage(StoreResponse.Ran reply) {

@@ -1,6 +1,7 @@
 package dev.coracle.store.internal.client;
 
 import dev.coracle.ClientSession;
+import dev.coracle.Consistency;
 import dev.coracle.Raft;
 import dev.coracle.RaftClient;
 import dev.coracle.store.StoreStatus;
@@ -31,8 +32,8 @@ public final class RemoteStoreConnection implements StoreConnection {
     }
 
     @Override
-    public CompletableFuture<StoreResponse> ask(Request.Question question, Duration timeout) {
-        return client.query(question, timeout);
+    public CompletableFuture<StoreResponse> ask(Request.Question question, Consistency consistency, Duration timeout) {
+        return client.withConsistency(consistency).query(question, timeout);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.coracle.store.internal.client;
 
 import dev.coracle.ClientSession;
+import dev.coracle.Consistency;
 import dev.coracle.Raft;
 import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreStatus;
@@ -29,8 +30,7 @@ public interface StoreConnection extends AutoCloseable {
 
     CompletableFuture<ClientSession<Request, StoreResponse>> openSession();
 
-    /** Runs a linearizable query. */
-    CompletableFuture<StoreResponse> ask(Request.Question question, Duration timeout);
+    CompletableFuture<StoreResponse> ask(Request.Question question, Consistency consistency, Duration timeout);
 
     /** Sends a long-poll query. The response may come from a member that lags behind the leader. */
     CompletableFuture<StoreResponse> poll(Request.Question question, Duration timeout);

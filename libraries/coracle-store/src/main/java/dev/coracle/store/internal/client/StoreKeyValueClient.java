@@ -1,5 +1,6 @@
 package dev.coracle.store.internal.client;
 
+import dev.coracle.Consistency;
 import dev.coracle.RequestObserver;
 import dev.coracle.store.Event;
 import dev.coracle.store.Keys;
@@ -29,9 +30,15 @@ public final class StoreKeyValueClient implements Keys {
     private final WatchManager watches;
     private final boolean forApplication;
     private final StoreCallTracer traces;
+    private final Consistency consistency;
 
     private StoreKeyValueClient(
-            StoreRequestSender requests, WatchManager watches, boolean forApplication, StoreCallTracer traces) {
+            StoreRequestSender requests,
+            WatchManager watches,
+            boolean forApplication,
+            StoreCallTracer traces,
+            Consistency consistency) {
+        this.consistency = consistency;
         this.traces = traces;
         this.requests = requests;
         this.watches = watches;
@@ -40,7 +47,7 @@ public final class StoreKeyValueClient implements Keys {
 
     /** Returns an instance for the application. Callbacks on this instance's futures may block. */
     public static Keys forApplication(StoreRequestSender requests, WatchManager watches) {
-        return new StoreKeyValueClient(requests, watches, true, requests.traces());
+        return new StoreKeyValueClient(requests, watches, true, requests.traces(), Consistency.LINEARIZABLE);
     }
 
     /**
@@ -48,7 +55,7 @@ public final class StoreKeyValueClient implements Keys {
      * instance complete on the store's internal threads.
      */
     public static Keys forStructures(StoreRequestSender requests, WatchManager watches) {
-        return new StoreKeyValueClient(requests, watches, false, requests.traces());
+        return new StoreKeyValueClient(requests, watches, false, requests.traces(), Consistency.LINEARIZABLE);
     }
 
     /**
@@ -56,7 +63,14 @@ public final class StoreKeyValueClient implements Keys {
      * and each listing would produce many traces.
      */
     public static Keys forDirectory(StoreRequestSender requests, WatchManager watches) {
-        return new StoreKeyValueClient(requests, watches, false, new StoreCallTracer(null, requests.scheduler()));
+        return new StoreKeyValueClient(
+                requests, watches, false, new StoreCallTracer(null, requests.scheduler()), Consistency.LINEARIZABLE);
+    }
+
+    @Override
+    public Keys withConsistency(Consistency value) {
+        return new StoreKeyValueClient(
+                requests, watches, forApplication, traces, Objects.requireNonNull(value, "consistency"));
     }
 
     private <T, R> CompletableFuture<R> result(CompletableFuture<T> reply, Function<T, R> function) {
@@ -68,9 +82,13 @@ public final class StoreKeyValueClient implements Keys {
     public CompletableFuture<Result.Get> get(Op.Get get) {
         return get.sort() == Op.Get.Sort.KEY && !get.descending()
                 ? result(
-                        traces.of(RequestObserver.Kind.QUERY, () -> PagedKeyRangeRead.of(requests, get)),
+                        traces.of(RequestObserver.Kind.QUERY, () -> PagedKeyRangeRead.of(requests, get, consistency)),
                         PagedKeyRangeRead.Content::result)
-                : only(ask(new Request.Read(Op.all(get))), Result.Get.class);
+                : only(
+                        traces.of(
+                                RequestObserver.Kind.QUERY,
+                                () -> requests.ask(new Request.Read(Op.all(get)), consistency)),
+                        Result.Get.class);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.coracle.store.internal.client;
 
+import dev.coracle.Consistency;
 import dev.coracle.Raft;
 import dev.coracle.RaftException;
 import dev.coracle.RequestObserver;
@@ -85,7 +86,11 @@ public final class StoreRequestSender {
     }
 
     public CompletableFuture<StoreResponse> ask(Request.Question question) {
-        return send(question, timeout, timeLeft -> cluster.ask(question, timeLeft.get()));
+        return ask(question, Consistency.LINEARIZABLE);
+    }
+
+    public CompletableFuture<StoreResponse> ask(Request.Question question, Consistency consistency) {
+        return send(question, timeout, timeLeft -> cluster.ask(question, consistency, timeLeft.get()));
     }
 
     /**
@@ -93,7 +98,7 @@ public final class StoreRequestSender {
      * that verify that this process still holds its locks.
      */
     public CompletableFuture<StoreResponse> check(Request.Question question, Duration limit) {
-        return begin(timeLeft -> cluster.ask(question, timeLeft.get()), limit);
+        return begin(timeLeft -> cluster.ask(question, Consistency.LINEARIZABLE, timeLeft.get()), limit);
     }
 
     public StoreCallTracer traces() {

@@ -1,5 +1,6 @@
 package dev.coracle.store.internal.client;
 
+import dev.coracle.Consistency;
 import dev.coracle.node.text.LogText;
 import dev.coracle.store.Event;
 import dev.coracle.store.KeyValue;
@@ -107,10 +108,14 @@ public final class WatchManager {
 
         void load(Consumer<List<KeyValue>> listener) {
             incomplete.clear();
-            step(() -> PagedKeyRangeRead.of(requests, Op.get(span)), () -> load(listener), content -> {
-                listener.accept(content.result().entries());
-                poll(new Request.Cursor(content.clusterId(), content.result().revision() + 1, 0));
-            });
+            step(
+                    () -> PagedKeyRangeRead.of(requests, Op.get(span), Consistency.LINEARIZABLE),
+                    () -> load(listener),
+                    content -> {
+                        listener.accept(content.result().entries());
+                        poll(new Request.Cursor(
+                                content.clusterId(), content.result().revision() + 1, 0));
+                    });
         }
 
         void poll(Request.Cursor from) {

@@ -1,6 +1,7 @@
 package dev.coracle.store.internal.facade;
 
 import dev.coracle.Codec;
+import dev.coracle.Consistency;
 import dev.coracle.Raft;
 import dev.coracle.RequestObserver;
 import dev.coracle.internal.world.World;
@@ -142,7 +143,16 @@ public final class DefaultStore implements Store {
     @Override
     public <V> StoreMap<V> map(String name, Codec<V> values) {
         return new PrefixBasedStoreMap<>(
-                name, values, keys, watches, scheduler, requests.timeout(), requests.traces(), mapSchemas, Set.of());
+                name,
+                values,
+                keys,
+                watches,
+                scheduler,
+                requests.timeout(),
+                requests.traces(),
+                mapSchemas,
+                Set.of(),
+                Consistency.LINEARIZABLE);
     }
 
     @Override

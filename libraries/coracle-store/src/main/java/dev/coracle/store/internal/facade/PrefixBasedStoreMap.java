@@ -2,6 +2,7 @@ package dev.coracle.store.internal.facade;
 
 import com.google.protobuf.ByteString;
 import dev.coracle.Codec;
+import dev.coracle.Consistency;
 import dev.coracle.RaftException;
 import dev.coracle.RequestObserver;
 import dev.coracle.internal.records.SchemaChanges;
@@ -46,6 +47,10 @@ final class PrefixBasedStoreMap<V> implements StoreMap<V> {
     private final Duration timeout;
     private final StoreCallTracer traces;
     private final MapSchemaChecks schemas;
+    private final Set<String> acceptedShapes;
+
+    /** The consistency of gets, counts and listings. */
+    private final Consistency consistency;
 
     /** The check of the values' schema, or null if they are not records. */
     private final @Nullable MapSchemaCheck schema;
@@ -59,7 +64,10 @@ final class PrefixBasedStoreMap<V> implements StoreMap<V> {
             Duration timeout,
             StoreCallTracer traces,
             MapSchemaChecks schemas,
-            Set<String> acceptedShapes) {
+            Set<String> acceptedShapes,
+            Consistency consistency) {
+        this.acceptedShapes = acceptedShapes;
+        this.consistency = Objects.requireNonNull(consistency, "consistency");
         this.name = name;
         this.schemas = schemas;
         this.traces = traces;
@@ -75,17 +83,24 @@ final class PrefixBasedStoreMap<V> implements StoreMap<V> {
     @Override
     public StoreMap<V> acceptCodecShape(String shapeId) {
         Set<String> ids = SchemaChanges.parseIds(Objects.requireNonNull(shapeId, "shapeId"));
-        return new PrefixBasedStoreMap<>(name, values, keys, watches, scheduler, timeout, traces, schemas, ids);
+        return new PrefixBasedStoreMap<>(
+                name, values, keys, watches, scheduler, timeout, traces, schemas, ids, consistency);
+    }
+
+    @Override
+    public StoreMap<V> withConsistency(Consistency value) {
+        return new PrefixBasedStoreMap<>(
+                name, values, keys, watches, scheduler, timeout, traces, schemas, acceptedShapes, value);
     }
 
     @Override
     public Optional<V> get(String key) {
-        return firstValue(scheduler.join(read(key)));
+        return firstValue(scheduler.join(read(spanOf(key), consistency)));
     }
 
     @Override
     public CompletableFuture<Optional<V>> getAsync(String key) {
-        return new AsyncStoreCall<Optional<V>>(scheduler).endWith(read(key), this::firstValue);
+        return new AsyncStoreCall<Optional<V>>(scheduler).endWith(read(spanOf(key), consistency), this::firstValue);
     }
 
     @Override
@@ -177,7 +192,7 @@ final class PrefixBasedStoreMap<V> implements StoreMap<V> {
     /** Updates a key by read-modify-write, and retries until no concurrent change interferes or the timeout expires. */
     private <R> R update(String key, Function<Optional<V>, Decision<R>> decide) {
         for (long startNanos = scheduler.nanoTime(); ; requireTimeLeft(key, startNanos)) {
-            Result.Get old = scheduler.join(read(key));
+            Result.Get old = scheduler.join(readLatest(key));
             Decision<R> decision = decide.apply(firstValue(old));
             if (scheduler.join(carryOut(key, old, decision))) {
                 return decision.result;
@@ -198,7 +213,7 @@ final class PrefixBasedStoreMap<V> implements StoreMap<V> {
 
     private <R> void tryUpdate(
             String key, Function<Optional<V>, Decision<R>> decide, long startNanos, AsyncStoreCall<R> call) {
-        call.after(call.send(() -> read(key)), old -> {
+        call.after(call.send(() -> readLatest(key)), old -> {
             Decision<R> decision = decide.apply(firstValue(old));
             call.after(call.send(() -> carryOut(key, old, decision)), done -> {
                 if (done) {
@@ -252,18 +267,20 @@ final class PrefixBasedStoreMap<V> implements StoreMap<V> {
 
     private CompletableFuture<Long> count() {
         return scheduler.map(
-                keys.get(Op.get(Span.prefix(prefix)).withContent(Op.Get.Content.COUNT)), Result.Get::count);
+                keys.withConsistency(consistency)
+                        .get(Op.get(Span.prefix(prefix)).withContent(Op.Get.Content.COUNT)),
+                Result.Get::count);
     }
 
     @Override
     public Map<String, V> toMap() {
-        return mapOf(scheduler.join(read(Span.prefix(prefix))).entries());
+        return mapOf(scheduler.join(read(Span.prefix(prefix), consistency)).entries());
     }
 
     @Override
     public CompletableFuture<Map<String, V>> toMapAsync() {
         return new AsyncStoreCall<Map<String, V>>(scheduler)
-                .endWith(read(Span.prefix(prefix)), all -> mapOf(all.entries()));
+                .endWith(read(Span.prefix(prefix), consistency), all -> mapOf(all.entries()));
     }
 
     @Override
@@ -296,13 +313,13 @@ final class PrefixBasedStoreMap<V> implements StoreMap<V> {
         return watch;
     }
 
-    private CompletableFuture<Result.Get> read(String key) {
-        return read(spanOf(key));
+    private CompletableFuture<Result.Get> readLatest(String key) {
+        return read(spanOf(key), Consistency.LINEARIZABLE);
     }
 
-    private CompletableFuture<Result.Get> read(Span span) {
-        CompletableFuture<Result.Get> found = keys.get(Op.get(span));
-        return schema == null ? found : schema.afterRead(found);
+    private CompletableFuture<Result.Get> read(Span span, Consistency level) {
+        CompletableFuture<Result.Get> found = keys.withConsistency(level).get(Op.get(span));
+        return schema == null ? found : schema.afterRead(found, level);
     }
 
     private CompletableFuture<Result.Put> write(Op.Put put) {

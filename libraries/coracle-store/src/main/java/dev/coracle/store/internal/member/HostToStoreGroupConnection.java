@@ -1,6 +1,7 @@
 package dev.coracle.store.internal.member;
 
 import dev.coracle.ClientSession;
+import dev.coracle.Consistency;
 import dev.coracle.Raft;
 import dev.coracle.RaftClient;
 import dev.coracle.RaftException;
@@ -76,10 +77,12 @@ public final class HostToStoreGroupConnection implements StoreConnection {
     }
 
     @Override
-    public CompletableFuture<StoreResponse> ask(Request.Question question, Duration timeout) {
+    public CompletableFuture<StoreResponse> ask(Request.Question question, Consistency consistency, Duration timeout) {
+        // The client chooses the replica for a stale query, and prefers the local one.
         return serving()
-                .map(member -> member.ask(question, timeout).exceptionallyCompose(this::repeatIfStopped))
-                .orElseGet(() -> client.query(question, timeout));
+                .filter(member -> consistency != Consistency.STALE)
+                .map(member -> member.ask(question, consistency, timeout).exceptionallyCompose(this::repeatIfStopped))
+                .orElseGet(() -> client.withConsistency(consistency).query(question, timeout));
     }
 
     /**

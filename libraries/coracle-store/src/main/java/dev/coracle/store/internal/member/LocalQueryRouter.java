@@ -71,17 +71,17 @@ final class LocalQueryRouter {
 
     // No failure is lost by ignoring the inner future, because its outcome is passed on to the returned future.
     @SuppressWarnings("FutureReturnValueIgnored")
-    CompletableFuture<StoreResponse> ask(Request.Question question, Duration timeout) {
-        if (behind) {
+    CompletableFuture<StoreResponse> ask(Request.Question question, Consistency consistency, Duration timeout) {
+        if (consistency == Consistency.STALE) {
+            return raft.read(consistency, unused -> machine.queryAsync(question, timeout), timeout)
+                    .thenCompose(this::offTheWorker);
+        } else if (behind) {
             return raft.query(question, timeout);
         }
         StoreCallTrace call = StoreCallTrace.current();
         long sentNanos = world.clock().nanoTime();
         long patienceNanos = Math.max(1, Math.min(PATIENCE.toNanos(), timeout.toNanos() / 2));
-        return raft.read(
-                        Consistency.LINEARIZABLE,
-                        unused -> machine.queryAsync(question, timeout),
-                        Duration.ofNanos(patienceNanos))
+        return raft.read(consistency, unused -> machine.queryAsync(question, timeout), Duration.ofNanos(patienceNanos))
                 .handle((answer, failure) -> {
                     if (failure == null) {
                         return offTheWorker(answer);

@@ -1,6 +1,7 @@
 package dev.coracle.store.internal.member;
 
 import dev.coracle.ClientSession;
+import dev.coracle.Consistency;
 import dev.coracle.Raft;
 import dev.coracle.internal.world.World;
 import dev.coracle.store.StoreCapacity;
@@ -144,8 +145,8 @@ public final class RunningStoreMember implements StoreConnection {
     }
 
     @Override
-    public CompletableFuture<StoreResponse> ask(Request.Question question, Duration timeout) {
-        return ownQuestions.ask(question, timeout);
+    public CompletableFuture<StoreResponse> ask(Request.Question question, Consistency consistency, Duration timeout) {
+        return ownQuestions.ask(question, consistency, timeout);
     }
 
     @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.ClientSession;
 import dev.coracle.CommandRefusedException;
+import dev.coracle.Consistency;
 import dev.coracle.Raft;
 import dev.coracle.RaftException;
 import dev.coracle.store.Event;
@@ -209,7 +210,7 @@ class LongPollSenderTest implements StoreConnection {
     }
 
     @Override
-    public CompletableFuture<StoreResponse> ask(Request.Question question, Duration timeout) {
+    public CompletableFuture<StoreResponse> ask(Request.Question question, Consistency consistency, Duration timeout) {
         throw new UnsupportedOperationException("this member serves no reads");
     }
 

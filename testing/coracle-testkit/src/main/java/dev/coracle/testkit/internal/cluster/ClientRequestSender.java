@@ -140,7 +140,13 @@ public abstract class ClientRequestSender<C, R> {
             }
             Function<StateMachine<C, R>, R> read = machine -> ((QueryableStateMachine<C, R>) machine).query(query);
             if (!usesDefaultTimeout()) {
-                return make("Raft.read/3", timeout, () -> raft.read(consistency, read, timeout));
+                return consistency == Consistency.LEASE
+                        ? make(
+                                "Raft.readAsync/3",
+                                timeout,
+                                () -> raft.readAsync(
+                                        consistency, read.andThen(CompletableFuture::completedFuture), timeout))
+                        : make("Raft.read/3", timeout, () -> raft.read(consistency, read, timeout));
             }
             return consistency == Consistency.LINEARIZABLE
                     ? make("Raft.read/1", timeout, () -> raft.read(read))
@@ -158,10 +164,7 @@ public abstract class ClientRequestSender<C, R> {
         }
     }
 
-    /**
-     * Sends requests through a {@link RaftClient}, so queries are always linearizable, whatever consistency the caller
-     * asks for.
-     */
+    /** Sends requests through a {@link RaftClient}. */
     public static final class Remote<C, R> extends ClientRequestSender<C, R> {
         private final @Nullable RemoteClient<?> remote;
         private final RaftClient<C, R> client;
@@ -200,9 +203,11 @@ public abstract class ClientRequestSender<C, R> {
 
         @Override
         public CompletableFuture<R> query(C query, Consistency consistency) {
+            calls.note("RaftClient.withConsistency/1");
+            RaftClient<C, R> view = client.withConsistency(consistency);
             return usesDefaultTimeout()
-                    ? make("RaftClient.query/1", timeout, () -> client.query(query))
-                    : make("RaftClient.query/2", timeout, () -> client.query(query, timeout));
+                    ? make("RaftClient.query/1", timeout, () -> view.query(query))
+                    : make("RaftClient.query/2", timeout, () -> view.query(query, timeout));
         }
 
         @Override

@@ -1,0 +1,174 @@
+package dev.coracle.internal.route;
+
+import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.internal.rpc.RpcClientUtils;
+import dev.coracle.node.Failure;
+import dev.coracle.raft.RawNode;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the member that serves a client's stale queries. That is the replica in this process, if there is one.
+ * Otherwise, the client stays with a random member for as long as that member keeps up with a leader. If every member
+ * declines, a query goes to the leader as a linearizable one. Thread-safe.
+ */
+final class StaleReadLocator implements LeaderLocator {
+    /** How long a choice lasts before it is reviewed. */
+    private static final long REVIEW_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** The interval between lookups of the members while the chosen one keeps up. */
+    private static final long REFRESH_NANOS = MonitoredPeer.REFRESH_TICKS * MonitoredPeer.TICK_NANOS;
+
+    /** How long a member is avoided after it has declined a query. */
+    private static final long DECLINED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private final LeaderLocator leaders;
+    private final RequestClockAndTimeouts sender;
+    private volatile @Nullable Choice current;
+    private volatile long refreshedNanos;
+
+    StaleReadLocator(LeaderLocator leaders, RequestClockAndTimeouts sender) {
+        this.leaders = leaders;
+        this.sender = sender;
+        refreshedNanos = sender.clock().nanoTime();
+    }
+
+    @Override
+    public boolean knowsLeader(long expected) {
+        return leaders.knowsLeader(expected);
+    }
+
+    @Override
+    public @Nullable RequestDestination locate(RetryingRequest<?> attempt, long nowNanos) {
+        Choice last = current;
+        boolean isUsable = last != null && isUsable(last.target, nowNanos);
+        // A request for a schema must reach the member that serves the queries, so it never triggers a review.
+        if (last != null
+                && isUsable
+                && (nowNanos - last.sinceNanos < REVIEW_NANOS
+                        || !attempt.task().kind().isQuery())) {
+            return last;
+        }
+        List<RequestTargetMember> replicas = leaders.replicas();
+        Choice usable = last != null && isUsable && replicas.contains(last.target) ? last : null;
+        if (nowNanos - refreshedNanos >= (usable != null && usable.keepsUp ? REFRESH_NANOS : REVIEW_NANOS)) {
+            refreshedNanos = nowNanos;
+            leaders.refresh();
+        }
+        RequestTargetMember target = choose(replicas, usable, nowNanos);
+        if (target != null) {
+            Choice next = new Choice(target, nowNanos);
+            current = next;
+            return next;
+        } else if (replicas.stream().anyMatch(replica -> isCandidate(replica, nowNanos))) {
+            attempt.failed(ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, "no member has responded yet"));
+            return null;
+        }
+        return leaders.locate(attempt, nowNanos);
+    }
+
+    private static @Nullable RequestTargetMember choose(
+            List<RequestTargetMember> replicas, @Nullable Choice last, long nowNanos) {
+        for (RequestTargetMember replica : replicas) {
+            if (replica.peer.isLocal() && isUsable(replica, nowNanos)) {
+                return replica;
+            }
+        }
+        if (last != null && last.keepsUp) {
+            return last.target;
+        }
+        RequestTargetMember previous = last == null ? null : last.target;
+        List<RequestTargetMember> others = replicas.stream()
+                .filter(replica -> !replica.equals(previous) && isUsable(replica, nowNanos))
+                .toList();
+        return others.isEmpty() ? previous : others.get(new SplittableRandom(nowNanos).nextInt(others.size()));
+    }
+
+    private static boolean isCandidate(RequestTargetMember replica, long nowNanos) {
+        return nowNanos - replica.avoidedUntilNanos >= 0 && replica.peer.isUp(nowNanos);
+    }
+
+    /** Requires a first response, because a query that is sent to an unresponsive member cannot be retried. */
+    private static boolean isUsable(RequestTargetMember replica, long nowNanos) {
+        return isCandidate(replica, nowNanos)
+                && (replica.peer.isLocal() || replica.peer.heard().isDone());
+    }
+
+    private final class Choice implements RequestDestination {
+        final RequestTargetMember target;
+        final long sinceNanos;
+
+        /** Whether the member's last response named a leader with which it keeps up. */
+        volatile boolean keepsUp;
+
+        Choice(RequestTargetMember target, long sinceNanos) {
+            this.target = target;
+            this.sinceNanos = sinceNanos;
+        }
+
+        @Override
+        public RequestTargetMember target() {
+            return target;
+        }
+
+        @Override
+        public boolean servesOwnState() {
+            return true;
+        }
+
+        @Override
+        public long leader() {
+            return RawNode.NONE;
+        }
+
+        @Override
+        public boolean relays() {
+            return false;
+        }
+
+        @Override
+        public boolean isCurrent() {
+            return !target.peer.isDown();
+        }
+
+        @Override
+        public boolean isReplaced() {
+            return false;
+        }
+
+        @Override
+        public boolean leads(MemberList reply) {
+            return true;
+        }
+
+        @Override
+        public void onSuccess(long leader) {
+            // Write only on a change, to avoid cache-line invalidation.
+            if (keepsUp != (leader != RawNode.NONE)) {
+                keepsUp = leader != RawNode.NONE;
+            }
+        }
+
+        @Override
+        public void onRefusal(Failure failure) {
+            target.avoidedUntilNanos = sender.clock().nanoTime() + (isTooOld(failure) ? REFRESH_NANOS : DECLINED_NANOS);
+        }
+
+        @Override
+        public Failure failureOf(Throwable error) {
+            Failure failure = RequestDestination.super.failureOf(error);
+            return isTooOld(failure) ? ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, failure.text()) : failure;
+        }
+    }
+
+    /** Returns whether a member cannot decode the request, because its release serves no stale queries. */
+    private static boolean isTooOld(Failure failure) {
+        return RpcClientUtils.isUnknownKind(CallKind.QUERY, failure.text())
+                || RpcClientUtils.isUnknownKind(CallKind.RESULT_SHAPE, failure.text());
+    }
+}
