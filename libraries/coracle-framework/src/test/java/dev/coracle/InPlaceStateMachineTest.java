@@ -19,6 +19,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -293,32 +294,32 @@ class InPlaceStateMachineTest {
         };
         String address = Ports.address();
         Path second = root.resolve("second");
-        try (var leader = builder(new PlainSum()).catchUpEntries(0).start()) {
-            String contact = leader.members().get(0).address();
-            builder(new Sum())
+        try (var leader = builder(new PlainSum()).start()) {
+            leader.propose(10L).join();
+            var learner = builder(slow)
                     .dataDirectory(second)
                     .raftAddress(address)
                     .learner(true)
-                    .join(contact)
-                    .start()
-                    .close();
-            long last = leader.status().lastIndex();
-            Await.until("the compaction", () -> {
-                leader.propose(1L).join();
-                leader.snapshot().join();
-                return leader.status().firstIndex() > last + 1;
-            });
-            try (var learner =
-                    builder(slow).dataDirectory(second).raftAddress(address).start()) {
-                Await.until("the restore", () -> warnings(learner).contains("[it is restoring the snapshot at entry"));
+                    .join(leader.members().get(0).address());
+            FutureTask<Raft<?, ?, ?>> start = new FutureTask<>(learner::start);
+            new Thread(start).start();
+            try (var operator =
+                    ClusterClient.open(List.of(leader.members().get(0).address()))) {
+                Await.until("the restore", () -> warnings(operator).contains("[it is restoring the snapshot at entry"));
                 stopReading.complete(true);
-                Await.until("the hang", () -> warnings(learner).contains("hangs"));
+                Await.until("the hang", () -> warnings(operator).contains("hangs"));
+            } finally {
+                stopReading.complete(true);
                 finish.complete(true);
+                start.get().close();
             }
         }
     }
 
-    private static String warnings(Raft<?, ?, ?> member) {
-        return member.status().warnings().toString();
+    private static String warnings(ClusterClient operator) {
+        return operator.status().join().stream()
+                .map(MemberReport::warnings)
+                .toList()
+                .toString();
     }
 }
