@@ -13,6 +13,5 @@
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-core</artifactId></dependency>
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></dependency>
-    <dependency><groupId>dev.coracle</groupId><artifactId>coracle-contracts</artifactId><scope>test</scope></dependency>
   </dependencies>
 </project>

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.StoppedHost.Source;
-import dev.coracle.contracts.Mutations;
 import dev.coracle.internal.hosts.backup.HostBackupHeader;
+import dev.coracle.testsupport.Mutations;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

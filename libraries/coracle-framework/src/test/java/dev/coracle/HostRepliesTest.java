@@ -2,7 +2,6 @@ package dev.coracle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.contracts.Mutations;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
@@ -13,6 +12,7 @@ import dev.coracle.internal.hosts.status.HostStatusRpc;
 import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.status.ReplicaReport;
+import dev.coracle.testsupport.Mutations;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;

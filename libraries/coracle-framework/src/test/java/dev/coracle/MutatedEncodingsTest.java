@@ -1,7 +1,6 @@
 package dev.coracle;
 
 import dev.coracle.codec.Dialect;
-import dev.coracle.contracts.Mutations;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -26,6 +25,7 @@ import dev.coracle.raft.ConfChangeTransition;
 import dev.coracle.raft.ConfChangeType;
 import dev.coracle.raft.ConfChangeV2;
 import dev.coracle.raft.ConfState;
+import dev.coracle.testsupport.Mutations;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

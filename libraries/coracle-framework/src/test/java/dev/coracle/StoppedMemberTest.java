@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.codec.EtcdConfChangeCodec;
-import dev.coracle.contracts.Mutations;
 import dev.coracle.internal.backup.GroupBackupFormat;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.state.ConfChangeContextCodec;
@@ -18,6 +17,7 @@ import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
 import dev.coracle.raft.HardState;
 import dev.coracle.testsupport.Await;
+import dev.coracle.testsupport.Mutations;
 import dev.coracle.wal.FileSnapshotStore;
 import dev.coracle.wal.WalLogStore;
 import dev.coracle.wal.WalOptions;

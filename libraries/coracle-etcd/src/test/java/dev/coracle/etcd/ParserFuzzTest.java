@@ -3,10 +3,10 @@ package dev.coracle.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.contracts.Mutations;
 import dev.coracle.etcd.internal.wire.EtcdRequestParsers;
 import dev.coracle.etcd.internal.wire.KvRequest;
 import dev.coracle.etcd.internal.wire.RequestParser;
+import dev.coracle.testsupport.Mutations;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

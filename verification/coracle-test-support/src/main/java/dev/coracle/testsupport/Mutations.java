@@ -1,4 +1,4 @@
-package dev.coracle.contracts;
+package dev.coracle.testsupport;
 
 import java.lang.management.ManagementFactory;
 import java.util.Arrays;

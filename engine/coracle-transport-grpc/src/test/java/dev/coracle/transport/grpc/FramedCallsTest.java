@@ -4,11 +4,11 @@ import static dev.coracle.transport.grpc.CallTest.assertFails;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.contracts.MemorySnapshotStore;
-import dev.coracle.contracts.Mutations;
 import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.node.transport.FlushBatcher;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Bytes;
+import dev.coracle.testsupport.Mutations;
 import dev.coracle.transport.grpc.internal.endpoint.GrpcTransport;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.frames.FrameConnectionTest;

@@ -7,9 +7,9 @@ import static dev.coracle.contracts.Samples.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.coracle.contracts.Mutations;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Entry;
+import dev.coracle.testsupport.Mutations;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.RaftException;
-import dev.coracle.contracts.Mutations;
 import dev.coracle.effects.Once;
 import dev.coracle.entities.Command;
 import dev.coracle.entities.Entities;
@@ -19,6 +18,7 @@ import dev.coracle.entities.Table;
 import dev.coracle.entities.Task;
 import dev.coracle.entities.TestEntities;
 import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.testsupport.Mutations;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigDecimal;

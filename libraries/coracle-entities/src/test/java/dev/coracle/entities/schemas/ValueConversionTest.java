@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.Codec;
-import dev.coracle.contracts.Mutations;
 import dev.coracle.entities.internal.conversion.DeclaredSchemaChanges;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
 import dev.coracle.entities.internal.conversion.ValueSchema;
+import dev.coracle.testsupport.Mutations;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;

@@ -3,7 +3,6 @@ package dev.coracle.internal.checkpoint;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.coracle.contracts.Mutations;
 import dev.coracle.contracts.SnapshotStoreContract;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.state.ClientSessionTable;
@@ -15,6 +14,7 @@ import dev.coracle.node.StorageException;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.EntryId;
 import dev.coracle.raft.SnapshotMetadata;
+import dev.coracle.testsupport.Mutations;
 import dev.coracle.wal.FileSnapshotStore;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

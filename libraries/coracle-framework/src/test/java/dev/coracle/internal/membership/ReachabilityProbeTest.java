@@ -2,8 +2,8 @@ package dev.coracle.internal.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.contracts.Mutations;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.testsupport.Mutations;
 import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.Codec;
-import dev.coracle.contracts.Mutations;
+import dev.coracle.testsupport.Mutations;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;

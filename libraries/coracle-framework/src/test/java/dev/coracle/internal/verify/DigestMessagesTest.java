@@ -2,9 +2,9 @@ package dev.coracle.internal.verify;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.contracts.Mutations;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.rpc.RpcClientUtils;
+import dev.coracle.testsupport.Mutations;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;

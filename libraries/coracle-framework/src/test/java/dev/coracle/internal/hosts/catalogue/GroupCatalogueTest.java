@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.coracle.contracts.Mutations;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.raft.ConfState;
+import dev.coracle.testsupport.Mutations;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

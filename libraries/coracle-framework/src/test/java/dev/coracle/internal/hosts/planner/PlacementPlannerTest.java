@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.PlacementStatus;
-import dev.coracle.contracts.Mutations;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogue;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
@@ -19,6 +18,7 @@ import dev.coracle.internal.hosts.status.SerializablePlacementDetails.GroupSize;
 import dev.coracle.internal.hosts.status.SerializablePlacementDetails.HostRoom;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.raft.ConfState;
+import dev.coracle.testsupport.Mutations;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

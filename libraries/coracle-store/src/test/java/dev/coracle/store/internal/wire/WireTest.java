@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.coracle.contracts.Mutations;
 import dev.coracle.store.Compare;
 import dev.coracle.store.Lease;
 import dev.coracle.store.Op;
@@ -18,6 +17,7 @@ import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.StoreState;
 import dev.coracle.store.internal.model.WatchEventPageReader;
+import dev.coracle.testsupport.Mutations;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
