@@ -549,7 +549,7 @@
 
     <!--
       Publishes on Maven Central with a key of gpg and the token of the server `central` in Maven's settings:
-      `mvn deploy -Prelease,publish -DskipTests -Drevision=1.2.3 -Dcoracle.url=https://...`. With -DskipUpload the bundle is only built.
+      `mvn deploy -Dlibraries -Prelease,publish -Drevision=1.2.3 -Dcoracle.url=https://...`. With -DskipUpload the bundle is only built.
     -->
     <profile>
       <id>publish</id>
@@ -568,6 +568,10 @@
                       <property>coracle.url</property>
                       <regex>https://(?!coracle\.invalid).+</regex>
                       <regexMessage>Maven Central wants the public address of the repository: give it by -Dcoracle.url=https://...</regexMessage>
+                    </requireProperty>
+                    <requireProperty>
+                      <property>libraries</property>
+                      <message>Only the libraries are published: add -Dlibraries.</message>
                     </requireProperty>
                   </rules>
                 </configuration>
@@ -597,11 +601,6 @@
                 <excludeArtifact>coracle-parent</excludeArtifact>
                 <excludeArtifact>coracle-test-support</excludeArtifact>
                 <excludeArtifact>coracle-scenarios</excludeArtifact>
-                <excludeArtifact>coracle-server</excludeArtifact>
-                <excludeArtifact>coracle-examples</excludeArtifact>
-                <excludeArtifact>coracle-benchmarks</excludeArtifact>
-                <excludeArtifact>coracle-cli</excludeArtifact>
-                <excludeArtifact>coracle-lab</excludeArtifact>
               </excludeArtifacts>
             </configuration>
           </plugin>

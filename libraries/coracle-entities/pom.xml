@@ -41,22 +41,38 @@
             </manifestEntries>
           </archive>
         </configuration>
-        <executions>
-          <!-- The simulated application, which coracle-lab also runs on real hosts. Never skipped, because Maven resolves this jar even without tests. -->
-          <execution>
-            <id>simulation</id>
-            <goals><goal>test-jar</goal></goals>
-            <configuration>
-              <skip>false</skip>
-              <includes>
-                <include>dev/coracle/entities/simulation/**</include>
-                <include>**/ShardAccess*.class</include>
-                <include>**/SubmittedAttempt*.class</include>
-              </includes>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- The simulated application, which coracle-lab also runs on real hosts. It is not published with the libraries. -->
+    <profile>
+      <id>simulation</id>
+      <activation><property><name>!libraries</name></property></activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-jar-plugin</artifactId>
+            <executions>
+              <!-- Never skipped, because Maven resolves this jar even without tests. -->
+              <execution>
+                <id>simulation</id>
+                <goals><goal>test-jar</goal></goals>
+                <configuration>
+                  <skip>false</skip>
+                  <includes>
+                    <include>dev/coracle/entities/simulation/**</include>
+                    <include>**/ShardAccess*.class</include>
+                    <include>**/SubmittedAttempt*.class</include>
+                  </includes>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -16,6 +16,8 @@
     <protobuf.version>3.25.5</protobuf.version>
     <jctools.version>2.1.1</jctools.version>
     <slf4j.version>1.7.36</slf4j.version>
+    <maven.install.skip>true</maven.install.skip>
+    <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
   <dependencies>
     <!-- The client that makes the load uses the JDK alone, so Coracle and its libraries stay away. -->

@@ -12,6 +12,8 @@
   <description>One web service on entities and on PostgreSQL, for the comparative benchmarks.</description>
   <properties>
     <spring-boot.version>4.2.0</spring-boot.version>
+    <maven.install.skip>true</maven.install.skip>
+    <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
   <dependencies>
     <!-- Spring comes first, so that its versions of shared libraries take precedence. -->

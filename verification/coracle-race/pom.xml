@@ -15,6 +15,8 @@
     <curator.version>5.9.0</curator.version>
     <microraft.version>0.9</microraft.version>
     <ratis.version>3.3.0</ratis.version>
+    <maven.install.skip>true</maven.install.skip>
+    <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-benchmarks</artifactId></dependency>

@@ -10,6 +10,10 @@
   <artifactId>coracle-test-support</artifactId>
   <name>Coracle test support</name>
   <description>The JUnit extensions and helpers of Coracle's own tests. It is not published.</description>
+  <properties>
+    <maven.install.skip>true</maven.install.skip>
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId></dependency>

@@ -320,6 +320,42 @@ class ArchitectureTest {
         }
     }
 
+    /** The command line may use neither {@code testing} nor {@code verification}, which keeps them out of the archive. */
+    @Test
+    void mainCodeDependsOnlyOnItsOwnFolderAndThoseBelowIt() throws Exception {
+        Map<String, List<String>> allowed = Map.of(
+                "engine", List.of("engine"),
+                "libraries", List.of("engine", "libraries"),
+                "testing", List.of("engine", "libraries", "testing"),
+                "programs", List.of("engine", "libraries", "programs"),
+                "coracle-cli", List.of("engine", "libraries", "programs"),
+                "verification", List.of("engine", "libraries", "testing", "programs", "coracle-cli", "verification"));
+        List<MavenModule> modules = MavenModule.findAll(PROJECT);
+        Map<String, String> folders =
+                modules.stream().collect(Collectors.toMap(MavenModule::artifactId, MavenModule::folder));
+
+        assertThat(folders.values()).hasSameElementsAs(allowed.keySet());
+        assertThat(modules).flatMap(MavenModule::mainDependencies).contains("coracle", "coracle-scenarios");
+        for (MavenModule module : modules) {
+            for (String dependency : module.mainDependencies()) {
+                assertThat(folders.get(dependency))
+                        .as("the folder of %s, on which %s depends", dependency, module.artifactId())
+                        .isIn(allowed.get(module.folder()));
+            }
+        }
+    }
+
+    @Test
+    void verificationModulesAreNeitherInstalledNorDeployed() throws Exception {
+        assertThat(MavenModule.findAll(PROJECT))
+                .filteredOn(module -> module.folder().equals("verification"))
+                .isNotEmpty()
+                .allSatisfy(module -> assertThat(module.select(
+                                "/project/properties/*[self::maven.install.skip or self::maven.deploy.skip]"))
+                        .as(module.artifactId())
+                        .containsExactly("true", "true"));
+    }
+
     /**
      * Checks a rule, and that it sees each of those who break it and nobody else.
      *
