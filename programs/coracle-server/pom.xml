@@ -45,7 +45,7 @@
           </archive>
         </configuration>
         <executions>
-          <!-- The helpers that the tests of coracle-examples share. Never skipped: Maven resolves it even without tests. -->
+          <!-- The helpers that the tests of the examples and the lab share. Never skipped: Maven resolves it even without tests. -->
           <execution>
             <id>test-helpers</id>
             <goals><goal>test-jar</goal></goals>

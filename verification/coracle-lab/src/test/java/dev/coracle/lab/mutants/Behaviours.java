@@ -65,6 +65,8 @@ record Behaviours(String name, List<Path> folders, Pattern classes) implements F
                         .map(name -> DiscoverySelectors.selectClass(load(core, name)))
                         .toList())
                 .filters(TagFilter.excludeTags("long"))
+                // The core's tests run sequentially, whatever this module configures for its own.
+                .enableImplicitConfigurationParameters(false)
                 .build();
         FirstFailure first = new FirstFailure();
         // The copy's class loader does not have the build's listeners, and these failures are wanted.
@@ -76,7 +78,7 @@ record Behaviours(String name, List<Path> folders, Pattern classes) implements F
                         .cancellationToken(first.stop)
                         .build());
         if (first.started == 0) {
-            throw new IllegalStateException("no test was run");
+            throw new IllegalStateException("no test was run", first.thrown);
         }
         if (first.thrown != null) {
             Hunt.requireOfTheCore(first.thrown);
