@@ -336,7 +336,7 @@ public final class ClusterClient implements AutoCloseable {
     }
 
     /**
-     * Transfers leadership to the voter with the given ID.
+     * Transfers leadership to the voter with the given ID, which then leads until the next election, whatever its priority.
      *
      * @return a future that completes when that voter is the leader
      */

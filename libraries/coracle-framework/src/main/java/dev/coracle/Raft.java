@@ -484,7 +484,8 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     }
 
     /**
-     * Transfers leadership to the voter with the given ID. Has no effect if that voter is already the leader.
+     * Transfers leadership to the voter with the given ID, unless it already leads. That voter then stays the leader
+     * until the next election, even if another has a higher {@linkplain RaftBuilder#priority priority}.
      *
      * @return a future that completes when that voter is the leader
      */

@@ -51,6 +51,7 @@ public final class GroupRpcDispatcher {
     private final ClockSkewMonitor clocks;
     private final ChecksumMismatchResolver mismatches;
     private final ApplicationState application;
+    private final long priority;
     private final World.Worker worker;
     private final MemberTiming timing;
 
@@ -66,6 +67,7 @@ public final class GroupRpcDispatcher {
             ClockSkewMonitor clocks,
             ChecksumMismatchResolver mismatches,
             ApplicationState application,
+            long priority,
             World.Worker worker,
             MemberTiming timing) {
         this.identity = identity;
@@ -79,6 +81,7 @@ public final class GroupRpcDispatcher {
         this.clocks = clocks;
         this.mismatches = mismatches;
         this.application = application;
+        this.priority = priority;
         this.worker = worker;
         this.timing = timing;
     }
@@ -191,7 +194,10 @@ public final class GroupRpcDispatcher {
         if (mismatches.delaysPromotion()) {
             responder.unknown(MemberIds.nameOf(node.id()) + ": " + ChecksumMismatchResolver.UNREADY);
         } else {
-            responder.answer(new byte[0]);
+            // A leader with a wrong clock would hand over again.
+            responder.answer(new ByteWriter()
+                    .int64(clocks.isOutvoted() ? Long.MIN_VALUE : priority)
+                    .toByteArray());
         }
     }
 

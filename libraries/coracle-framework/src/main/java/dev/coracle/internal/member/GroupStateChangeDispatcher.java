@@ -31,6 +31,7 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
     private final EffectComponents effects;
     private final RunningLeaderPreference preference;
     private final SuccessorFinder successors;
+    private final PriorityHandover priorities;
     private final PendingLearnerPromotions joiners;
     private final ListenerNotifier listeners;
     private final SchemaComponents schemas;
@@ -56,6 +57,7 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
             EffectComponents effects,
             RunningLeaderPreference preference,
             SuccessorFinder successors,
+            PriorityHandover priorities,
             PendingLearnerPromotions joiners,
             ListenerNotifier listeners,
             SchemaComponents schemas,
@@ -71,6 +73,7 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
         this.effects = effects;
         this.preference = preference;
         this.successors = successors;
+        this.priorities = priorities;
         this.joiners = joiners;
         this.listeners = listeners;
         this.schemas = schemas;
@@ -87,6 +90,7 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
     public void onLeader(long leader, long term) {
         counters.leaderChanged(leader, clock.nanoTime());
         successors.onLeader(leader, term);
+        priorities.onLeader(leader, term);
         preference.onLeadership(leader == node.id() ? term : 0);
         effects.onLeader(leader, term);
         if (leader != node.id()) {

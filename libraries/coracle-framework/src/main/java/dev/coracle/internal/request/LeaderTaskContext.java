@@ -153,7 +153,8 @@ public record LeaderTaskContext(
                     .toList();
             boolean takesAny = closing || !application.isRunning();
             long probeNanos = closing ? electionNanos / 2 : electionNanos;
-            var unused = SuccessorFinder.find(this, candidates, node.view().commit(), probeNanos, takesAny)
+            var unused = successors
+                    .find(this, candidates, node.view().commit(), probeNanos, takesAny)
                     .thenAccept(successor -> handOverTo(successor, candidates, voters, takesAny, deadlineNanos, reply));
         }));
     }

@@ -1,5 +1,7 @@
 package dev.coracle.internal.request;
 
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.MemberTiming;
@@ -9,19 +11,27 @@ import dev.coracle.transport.grpc.CallException;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.OptionalLong;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Finds a successor for a group's leader: a voter that is healthy, running and caught up. The probe cannot tell whether
- * a voter reaches a majority, so this class also backs off after a handover that has left the group without a leader.
- * Thread-safe.
+ * Finds a successor for a group's leader: the voter with the highest priority among those that are healthy, running and
+ * caught up. The probe cannot tell whether a voter reaches a majority, so this class also backs off after a handover
+ * that has left the group without a leader. Thread-safe.
  */
 public final class SuccessorFinder {
     private static final int MIN_BACKOFF_TIMEOUTS = 8;
     private static final int MAX_BACKOFF_TIMEOUTS = 64;
 
+    private record Candidate(long id, long priority) {}
+
     private final MemberTiming timing;
+    private final OptionalLong priority;
+    private final AtomicLong pinnedTerm = new AtomicLong();
 
     /** The voters that have failed to win their election. They are skipped while another voter qualifies. */
     private final Set<Long> failed = new HashSet<>();
@@ -34,8 +44,9 @@ public final class SuccessorFinder {
     private int backoffTimeouts;
     private long backoffStartNanos;
 
-    public SuccessorFinder(MemberTiming timing) {
+    public SuccessorFinder(MemberTiming timing, OptionalLong priority) {
         this.timing = timing;
+        this.priority = priority;
     }
 
     /** Finds a successor for a handover that nobody has requested. Finds none during a backoff. */
@@ -94,37 +105,76 @@ public final class SuccessorFinder {
         backoffTimeouts = 0;
     }
 
+    /** Returns false on hosts, whose replicas have no priorities. */
+    public boolean hasPriorities() {
+        return priority.isPresent();
+    }
+
+    /** Returns this member's priority. */
+    public long priority() {
+        return priority.orElse(0);
+    }
+
+    /** Notes that an operator has chosen the leader of {@code term}, so that priorities do not replace it. */
+    public void pin(long term) {
+        pinnedTerm.accumulateAndGet(term, Math::max);
+    }
+
+    public boolean isPinned(long term) {
+        return pinnedTerm.get() == term;
+    }
+
     /**
-     * Probes the voters concurrently. Completes with the first that is healthy and running and has applied
-     * {@code index}, or with {@link RawNode#NONE}.
+     * Probes the voters concurrently. Completes with one that is healthy and running and has applied {@code index}, or
+     * with {@link RawNode#NONE}. The highest priority wins, and then the earliest response.
      *
      * @param leaderStops tells the voters that one that takes over while it is behind should hand over again
      */
-    public static CompletableFuture<Long> find(
+    public CompletableFuture<Long> find(
             LeaderTaskContext local, List<Long> voters, long index, long timeoutNanos, boolean leaderStops) {
-        CompletableFuture<Long> first = new CompletableFuture<>();
+        CompletableFuture<Long> found = new CompletableFuture<>();
+        Queue<Candidate> suitable = new ConcurrentLinkedQueue<>();
+        Runnable choose = () -> found.complete(suitable.stream()
+                .reduce((best, next) -> next.priority > best.priority ? next : best)
+                .map(Candidate::id)
+                .orElse(RawNode.NONE));
         CompletableFuture<?>[] probes = voters.stream()
                 .map(voter -> probe(local, voter, index, timeoutNanos, leaderStops)
-                        .thenAccept(qualifies -> {
-                            if (qualifies) {
-                                first.complete(voter);
-                            }
-                        }))
+                        .thenAccept(response -> response.ifPresent(theirs -> {
+                            suitable.add(new Candidate(voter, theirs));
+                            local.timer().schedule(choose, graceNanos(theirs));
+                        })))
                 .toArray(CompletableFuture<?>[]::new);
-        var unused = CompletableFuture.allOf(probes).thenRun(() -> first.complete(RawNode.NONE));
-        return first;
+        var unused = CompletableFuture.allOf(probes).thenRun(choose);
+        return found;
     }
 
-    private static CompletableFuture<Boolean> probe(
+    /** Returns how long to wait for a better voter than one with this priority. Equal priorities make that unlikely. */
+    private long graceNanos(long theirs) {
+        return !hasPriorities() ? 0 : theirs == priority() ? timing.tickNanos() : timing.electionNanos() / 2;
+    }
+
+    /**
+     * Completes with the voter's priority if it is healthy and running and has applied {@code index}, and is otherwise
+     * empty. An unknown priority counts as equal to this member's.
+     */
+    public CompletableFuture<OptionalLong> probe(
             LeaderTaskContext local, long voter, long index, long timeoutNanos, boolean leaderStops) {
         String address = local.contacts().addressOf(voter);
         if (address == null) {
-            return CompletableFuture.completedFuture(false);
+            return CompletableFuture.completedFuture(OptionalLong.empty());
         }
         byte[] request = RpcClientUtils.successorProbeRequest(voter, index, timeoutNanos, leaderStops);
-        // A voter that runs raftify lacks the call, and qualifies.
         return local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(timeoutNanos))
-                .handle((response, error) ->
-                        error == null || RpcClientUtils.is(CallException.Kind.UNKNOWN_METHOD, error));
+                .thenApply(RpcClientUtils.decoding(address, this::readPriority))
+                // A voter that runs raftify lacks the call, and qualifies.
+                .exceptionally(error -> RpcClientUtils.is(CallException.Kind.UNKNOWN_METHOD, error)
+                        ? OptionalLong.of(priority())
+                        : OptionalLong.empty());
+    }
+
+    private OptionalLong readPriority(byte[] response) throws MalformedException {
+        ByteReader in = new ByteReader(response);
+        return OptionalLong.of(in.hasMore() ? in.int64("priority") : priority());
     }
 }

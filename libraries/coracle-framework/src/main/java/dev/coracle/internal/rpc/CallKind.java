@@ -66,7 +66,7 @@ public enum CallKind {
     /** Replicates a command and also returns its log index. */
     PROPOSE_WITH_INDEX(18, Role.CLIENT, Purpose.COMMAND),
 
-    /** Waits until the receiver has applied the log up to a given index. The response is empty. */
+    /** Waits until the receiver has applied the log up to a given index. The response is its priority as a leader, or empty from 07dee10f. */
     AWAIT_APPLIED(19, Role.CLIENT, Purpose.PRECONDITION),
 
     /** Runs a query on the leader's state machine. */

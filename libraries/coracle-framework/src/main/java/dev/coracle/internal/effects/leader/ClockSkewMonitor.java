@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The leader is not the only member that compares clocks. Each follower does so after a leader change, and remembers
  * whether a majority agreed with its clock. If later no clock has a majority, a clock that had one earlier is trusted.
  *
- * <p>Confined to the timer thread, except for {@link #answer} and {@link #warnings}.
+ * <p>Confined to the timer thread, except for {@link #answer}, {@link #isOutvoted} and {@link #warnings}.
  */
 public final class ClockSkewMonitor {
     private static final long WARNING_MILLIS = 1_000;
@@ -102,6 +102,11 @@ public final class ClockSkewMonitor {
     private boolean wasConfirmed(long nowMillis) {
         EntryTimestampClock.Basis basis = confirmed;
         return basis != null && Math.abs(nowMillis - clock.calendarMillisBy(basis)) <= ClockSkewMeasurement.FAR_MILLIS;
+    }
+
+    /** Returns whether this member's clock disagrees with the majority's. */
+    public boolean isOutvoted() {
+        return vote.isOutvoted();
     }
 
     public List<String> warnings() {

@@ -7,7 +7,6 @@ import dev.coracle.internal.membership.TransferLeadershipTask;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.request.SuccessorFinder;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.node.host.NodeLeadership;
@@ -54,7 +53,8 @@ record PreferredLeaderTransfer(
         if (!local.replica().membership().configuration().voters().contains(id)) {
             next.run();
         } else if (id != local.node().id()) {
-            var unused = SuccessorFinder.find(local, List.of(id), index, proofNanos(), false)
+            var unused = local.successors()
+                    .find(local, List.of(id), index, proofNanos(), false)
                     .thenAccept(found -> {
                         if (found == id) {
                             transfer(id, next);
