@@ -59,7 +59,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void theCoreUsesNothingButTheLanguage() {
+    void theCoreUsesOnlyBasicJdkClasses() {
         holds(
                 Rules::coreUsesOnlyTheLanguage,
                 "raft.Core.seededChance()",
@@ -75,7 +75,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void nobodyBelowTheFrameworkReadsSystemProperties() {
+    void theEngineReadsNoSystemProperties() {
         holds(
                 Rules::nobodyBelowTheFrameworkReadsSystemProperties,
                 "node.Environment.property()",
@@ -86,12 +86,12 @@ class ArchitectureTest {
     }
 
     @Test
-    void nobodyBelowTheFrameworkReadsTheMounts() {
+    void theEngineDoesNotListTheMounts() {
         holds(Rules::nobodyBelowTheFrameworkReadsTheMounts, "node.Environment.mounts(");
     }
 
     @Test
-    void nobodyBelowTheFrameworkTakesTimeOrChanceByItself() {
+    void theEngineUsesNoSystemClockOrUnseededRandomness() {
         holds(
                 Rules::nobodyBelowTheFrameworkTakesTimeOrChance,
                 "node.Chance.wallClock()",
@@ -106,7 +106,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void nothingThatIsSimulatedTakesTimeChanceOrThreads() {
+    void simulatedCodeUsesNoSystemClockUnseededRandomnessOrThreads() {
         holds(
                 Rules::nothingThatIsSimulatedTakesTimeChanceOrThreads,
                 "Threads.clock()",
@@ -118,12 +118,12 @@ class ArchitectureTest {
     }
 
     @Test
-    void coreNodeAndWalUseNoLiteralsWhoseOrderChangesFromRunToRun() {
+    void coreNodeAndWalUseNoCollectionsWithRandomIterationOrder() {
         holds(Rules::coreNodeAndWalKnowNoUnorderedLiterals, "raft.Core.setLiteral()", "raft.Core.copyOfMap(");
     }
 
     @Test
-    void onlyTheMachineTheSimulatorAndABenchmarkHaveDisks() {
+    void onlyTheNodeTheSimulatorAndABenchmarkImplementDisk() {
         holds(Rules::onlyTheseDisksExist, "wal.OwnDisk>");
     }
 
@@ -258,7 +258,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void onlyTheEntryPointsAndTheHostKnowAnEngine() {
+    void onlyTheEntryPointsAndTheHostUseTheComponentsOfAMember() {
         assertThat(usersOf(".internal.process.ServerProcessComponents"))
                 .containsOnly("RaftBuilder", "RootContext", "RunningHost");
         assertThat(MAIN.get(ROOT + ".internal.member.RaftMemberComponents").getDirectDependenciesToSelf())
@@ -269,7 +269,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void aGroupReachesWhatAProcessHasOnceOnlyThroughItsContext() {
+    void aGroupReachesProcessWideComponentsOnlyThroughItsContext() {
         assertThat(pathsToTheHost("Raft")).isEmpty();
         assertThat(pathsToTheHost("RaftBuilder")).contains("RaftBuilder > ServerProcessComponents");
         assertThat(pathsToTheHost("internal.version.ClusterMinimumVersionRaiser"))
@@ -299,7 +299,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void onlyTheEntryPointsKnowTheLoop() {
+    void onlyTheEntryPointsUseTheEventLoop() {
         assertThat(usersOf(".node.internal.loop.RaftEventLoop"))
                 .containsOnly("RaftNode", "AgentRunner", "Node", "NodeLeadership");
     }
@@ -310,7 +310,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void eachModuleIsUnderTheRules() {
+    void theRulesSeeTheClassesOfEveryModule() {
         for (Rules.Module module : Rules.MODULES) {
             String inside = (ROOT + module.packages()).replace("..", "");
             assertThat(MAIN)

@@ -60,7 +60,7 @@ class LabTest {
     }
 
     @Test
-    void conformanceTellsByItsStatusWhetherScriptsPass(@TempDir Path folder) throws IOException {
+    void conformanceExitsWithOneOnlyIfAScriptFails(@TempDir Path folder) throws IOException {
         Path script = folder.resolve("majority.txt");
         Files.writeString(script, "committed cfg=(1) idx=(7)\n----\n     idx\n>      7    (id=1)\n7\n");
         assertThat(run("conformance", script.toString())).isZero();
@@ -81,7 +81,7 @@ class LabTest {
 
     @Test
     @Tag("slow")
-    void jobsRunTheSameSeeds() {
+    void simulateReportsTheSameTotalsWithParallelJobs() {
         assertThat(run("simulate", "--pods", "--seeds", "3")).isZero();
         List<String> alone = totals();
         assertThat(run("simulate", "--pods", "--seeds", "3", "--jobs", "2")).isZero();

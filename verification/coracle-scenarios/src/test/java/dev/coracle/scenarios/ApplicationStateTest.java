@@ -36,7 +36,7 @@ class ApplicationStateTest {
     }
 
     @Test
-    void aStartingClusterServesUnderOneLeaderUntilAMemberRuns() {
+    void theLeaderStaysUntilAnotherMembersApplicationRuns() {
         try (var cluster = start(1, false)) {
             assertThat(cluster.member(0).propose("add items 2").join()).isEqualTo("2");
             assertThat(cluster.elections()).isEqualTo(1);
@@ -54,7 +54,7 @@ class ApplicationStateTest {
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
-    void theRunningMemberIsTheDirectSuccessor(int seed) {
+    void aMemberWhoseApplicationRunsWinsTheNextElection(int seed) {
         try (var cluster = start(seed, true)) {
             int leader = cluster.leader();
             int starting = (leader + 1 + seed % 2) % 3;
@@ -102,7 +102,7 @@ class ApplicationStateTest {
     }
 
     @Test
-    void aHostTakesItsShareOnlyWhileItsApplicationRuns() {
+    void aHostReceivesLeadershipsOnlyWhileItsApplicationRuns() {
         try (SimulatedHosts hosts = new SimulatedHosts(1, 3, builder -> builder.applicationRunning(false))) {
             hosts.shards(
                     "carts",

@@ -24,7 +24,7 @@ class BankSimulationTest {
 
     @Test
     @Tag("slow")
-    void theMoneyIsExactAndASeedRepeatsItsRun() {
+    void balancesStayExactAndASeedIsReproducible() {
         SeedReport report = run(1, new TreeSet<>());
 
         assertThat(report.done()).isGreaterThan(report.operations() / 2);
@@ -34,7 +34,7 @@ class BankSimulationTest {
     @Test
     @Tag("long")
     @Tag("background")
-    void everyOperationTakesPlace() {
+    void everyAdminOperationOccursInSomeSeed() {
         List<String> expected = Stream.of(AdminOperationType.values())
                 .map(AdminOperationType::name)
                 .toList();

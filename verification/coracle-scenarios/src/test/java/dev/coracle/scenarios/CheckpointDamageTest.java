@@ -114,7 +114,7 @@ class CheckpointDamageTest {
     }
 
     @Test
-    void anUnreadableCopyIsReplacedThoughNothingCanBeCommitted() {
+    void anUnreadableCopyIsReplacedEvenIfNothingCanBeCommitted() {
         Path manifest = first(leader, MemberFilePaths.CHECKPOINTS).resolve(SimulatedLsmStorage.MANIFEST);
         failReads(manifest::equals);
         cluster.kill(other);

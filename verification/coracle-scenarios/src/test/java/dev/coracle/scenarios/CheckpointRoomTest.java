@@ -37,7 +37,7 @@ class CheckpointRoomTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    void aMemberWithRoomForTwoCopiesCatchesUpAndKeepsOneCheckpoint(int seed) {
+    void aMemberWithSpaceForTwoCopiesCatchesUpAndKeepsOneCheckpoint(int seed) {
         try (SimulatedCluster<String, String> cluster = newCluster(seed)) {
             DiskStateMachineFactory machines = start(cluster);
             int leader = cluster.leader();
@@ -73,7 +73,7 @@ class CheckpointRoomTest {
     }
 
     @Test
-    void aCopyOfAStateThatHasShrunkIsReplacedToMakeRoom() {
+    void aCopyOfAStateThatHasShrunkIsReplacedToFreeSpace() {
         try (SimulatedCluster<String, String> cluster = newCluster(1)) {
             DiskStateMachineFactory machines = start(cluster);
             int leader = cluster.leader();

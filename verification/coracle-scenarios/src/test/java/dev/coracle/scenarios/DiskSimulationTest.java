@@ -26,7 +26,7 @@ class DiskSimulationTest {
     }
 
     @Test
-    void checkpointsAreOftenSentInstalledAndStartedFrom() {
+    void theSeedsOftenSendInstallAndRestoreCheckpoints() {
         assertThat(sum.checkpoints().sent()).isGreaterThan(2 * SEEDS);
         assertThat(sum.checkpoints().installed()).isGreaterThan(2 * SEEDS);
         assertThat(sum.checkpoints().startedFrom()).isGreaterThan(2 * SEEDS);

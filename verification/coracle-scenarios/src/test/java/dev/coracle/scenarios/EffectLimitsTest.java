@@ -67,7 +67,7 @@ class EffectLimitsTest {
     }
 
     @Test
-    void pendingEventsTakeNoRoomFromTimersOrKeys() {
+    void pendingEventsDoNotCountAgainstTheLimitsOfTimersOrKeys() {
         start(Reminders.TYPE, builder -> {});
         await(group.propose("emit " + "x".repeat(20_000)));
 
@@ -76,7 +76,7 @@ class EffectLimitsTest {
     }
 
     @Test
-    void keysTakeRoomOnlyFromKeysAndOnlyUntilTheyExpire() {
+    void keysCountOnlyAgainstTheKeyLimitUntilTheyExpire() {
         start(Reminders.TYPE.keepKeys(Duration.ofSeconds(3)), builder -> {});
         IntStream.range(0, 40).forEach(key -> await(group.propose("now", Once.key("k" + key))));
 
@@ -86,7 +86,7 @@ class EffectLimitsTest {
     }
 
     @Test
-    void aFullGroupTakesDeclaredCommandsInEveryForm() {
+    void aFullGroupStillAcceptsCommandsDeclaredToAddNoEffects() {
         start(SMALL.addsNoEffects(command -> command.startsWith("cancel")), builder -> {});
         await(group.propose("timer small"));
         await(group.propose("timer " + "x".repeat(5_000)));
@@ -105,7 +105,7 @@ class EffectLimitsTest {
     }
 
     @Test
-    void aFalseDeclarationIsBoundedAndNamed() {
+    void aWrongAddsNoEffectsDeclarationIsLimitedAndReported() {
         start(SMALL.addsNoEffects(command -> true), builder -> {});
         for (int outage = 0; outage < 2; outage++) {
             assertThatThrownBy(() -> IntStream.range(0, 50).forEach(i -> await(group.propose("emit x"))))

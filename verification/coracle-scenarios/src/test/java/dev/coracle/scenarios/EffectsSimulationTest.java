@@ -32,7 +32,7 @@ class EffectsSimulationTest {
 
     @Test
     @Tag("slow")
-    void effectsSurviveTheFaultsAndASeedRepeatsItsRun() {
+    void effectsSurviveTheFaultsAndASeedIsReproducible() {
         SeedReport report = run(1, new TreeSet<>());
 
         assertThat(report.applied()).isGreaterThan(report.done());

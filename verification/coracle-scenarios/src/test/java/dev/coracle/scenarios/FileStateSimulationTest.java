@@ -53,7 +53,7 @@ class FileStateSimulationTest {
     }
 
     @Test
-    void aRestoreThatKeepsTheOldFileIsFound() {
+    void aRestoreThatKeepsTheOldFileIsDetected() {
         var simulation = Simulation.of(() -> new FileSum.Additions(SkipsEmptySnapshot::new));
         assertThatThrownBy(() -> LongStream.rangeClosed(1, 50).forEach(simulation::run))
                 .isInstanceOf(Violation.class)

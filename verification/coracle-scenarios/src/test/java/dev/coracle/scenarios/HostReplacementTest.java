@@ -143,7 +143,7 @@ class HostReplacementTest {
     }
 
     @Test
-    void whileTheCopiesDoNotFitOnlyTheNewHostIsUnreadyAlsoAfterRestarts() {
+    void onlyAReplacementWithAFullDiskIsUnreadyEvenAfterRestarts() {
         found(3, 1);
         loseVolume(2);
         fillDisk(2);
@@ -301,7 +301,7 @@ class HostReplacementTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aZoneMayFailAtTheMomentWhenTheTargetOfAMoveGetsItsVote(boolean sourceLeads) {
+    void aZoneMayFailWhileTheTargetOfAMoveIsPromoted(boolean sourceLeads) {
         found(6, 1);
         HostedGroupTracker<?, ?> group = cluster.group("carts/0");
         int source = all().filter(host -> group.member(host) != null && (host == group.leader()) == sourceLeads)

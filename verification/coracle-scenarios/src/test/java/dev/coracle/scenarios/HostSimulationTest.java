@@ -36,7 +36,7 @@ class HostSimulationTest {
 
     @Test
     @Tag("slow")
-    void hostsSurviveTheFaultsAndASeedRepeatsItsRun() {
+    void hostsSurviveTheFaultsAndASeedIsReproducible() {
         SeedReport report = run(SMALL_SEED, new HashSet<>());
 
         assertThat(report.done()).isGreaterThan(report.operations() / 2);
@@ -53,7 +53,7 @@ class HostSimulationTest {
     @Test
     @Tag("long")
     @Tag("background")
-    void someOperationsOfASeedHappenWithoutTheOthers() {
+    void aSubsetOfASeedsOperationsCanBeReplayed() {
         SeedReport none = ALL.only("", "").run(1);
         SeedReport some = ALL.only("", "0-4,60-64").run(1);
 

@@ -57,7 +57,7 @@ class KeyLifetimeTest {
 
     @ParameterizedTest(name = "set for the host: {0}")
     @ValueSource(booleans = {false, true})
-    void aGivenLifetimeIsNeverExtended(boolean isOfHost) {
+    void aConfiguredLifetimeIsNeverExtended(boolean isOfHost) {
         if (isOfHost) {
             start(1, 1, Reminders.TYPE, builder -> builder.keepKeys(TEN_MINUTES));
         } else {

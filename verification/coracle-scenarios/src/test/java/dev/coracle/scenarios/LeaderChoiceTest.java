@@ -62,7 +62,7 @@ class LeaderChoiceTest {
         "disk,1,false",
         "disk,2,false"
     })
-    void theCaughtUpMemberIsTheDirectSuccessor(String event, int replaying, boolean onHosts) {
+    void theCaughtUpMemberWinsTheNextElection(String event, int replaying, boolean onHosts) {
         startWithReplay(replaying, onHosts);
         int elections = cluster.group.elections();
         switch (event) {
@@ -110,7 +110,7 @@ class LeaderChoiceTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aMemberThatWinsWithItsLongerLogHandsOverAndStrandsNoWrite(boolean onHosts) {
+    void aLaggingMemberThatWinsWithItsLongerLogHandsOverAndAllWritesComplete(boolean onHosts) {
         startWithReplay(1, onHosts);
         int elections = cluster.group.elections();
         cluster.cut(0, 2);
@@ -176,7 +176,7 @@ class LeaderChoiceTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aClosingLeaderSettlesForAVoterThatIsBehindUntilAnotherCatchesUp(boolean onHosts) {
+    void aClosingLeaderHandsOverToALaggingVoterIfNoneIsCaughtUp(boolean onHosts) {
         startWithReplay(1, onHosts);
         cluster.replay(2);
         cluster.deployment.close(0);
@@ -272,7 +272,7 @@ class LeaderChoiceTest {
     }
 
     @Test
-    void aWrongClockAndAStartingApplicationDoNotAlternate() {
+    void leadershipDoesNotFlapBetweenAWrongClockAndAStartingApplication() {
         try (var timers = new SimulatedCluster<String, Long>(1, Reminders::new, Codec.utf8(), Codec.int64(), b -> b)) {
             IntStream.range(0, 3).forEach(host -> timers.addHost());
             IntStream.range(0, 3).forEach(host -> timers.startFirst(host, 3));

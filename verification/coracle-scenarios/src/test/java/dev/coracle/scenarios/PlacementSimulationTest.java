@@ -45,7 +45,7 @@ class PlacementSimulationTest {
     @Test
     @Tag("long")
     @Tag("background")
-    void everyCallOccursAndASeedRepeatsItsRun() {
+    void everyCallOccursAndASeedIsReproducible() {
         Set<String> calls = new TreeSet<>();
         for (long seed = 1; seed <= MAX_SEEDS && (seed <= 3 || !calls.containsAll(CALLS)); seed++) {
             System.out.println("PlacementSimulationTest: seed " + seed);
@@ -58,7 +58,7 @@ class PlacementSimulationTest {
     }
 
     @Test
-    void thePlacementDoesNotWaitLongForAMajority() {
+    void thePlacementStatusReturnsQuicklyWithoutAMajority() {
         try (SimulatedHosts hosts =
                 new SimulatedHosts(1, 3, host -> host.requestTimeout(Duration.ofMinutes(1))).store()) {
             List.of(0, 1, 2).forEach(hosts::start);

@@ -85,7 +85,7 @@ class SimulatedHostsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aHostsOwnClientRepeatsALostQueryUnlessThatIsOff(boolean repeats) {
+    void aHostsOwnClientRetriesALostQueryUnlessRetriesAreDisabled(boolean repeats) {
         AtomicInteger arrivals = new AtomicInteger();
         class Undecided extends ValueStateMachine<Long, Long, Long> implements QueryableStateMachine<Long, Long> {
             Undecided() {
@@ -165,7 +165,7 @@ class SimulatedHostsTest {
     }
 
     @Test
-    void aMachineThatDiffersBetweenHostsIsReportedWithItsGroup() {
+    void aDivergingStateMachineIsReportedWithItsGroup() {
         AtomicInteger made = new AtomicInteger();
         var type = type(() -> {
             RegisterStateMachine machine = new RegisterStateMachine();

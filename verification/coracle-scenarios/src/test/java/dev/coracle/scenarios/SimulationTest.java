@@ -94,7 +94,7 @@ class SimulationTest {
     }
 
     @Test
-    void everyPublicCallIsMadeDuringTheFaultsOrHasAReason() {
+    void everyPublicMethodIsCalledDuringFaultsOrIsExempt() {
         List<String> calls = PublicCalls.of(Raft.class, RaftClient.class, ClientSession.class, ClusterClient.class);
         Set<String> covered = new TreeSet<>(sum.calls());
         REASONS.values().forEach(covered::addAll);
@@ -111,7 +111,7 @@ class SimulationTest {
 
     @Test
     @Tag("hashes")
-    void theSameSeedGivesTheSameRunAlsoOnAnotherJvm() throws IOException {
+    void theSameSeedGivesTheSameRunOnAnyJvm() throws IOException {
         for (long seed = 1; seed <= (SeedRange.FULL ? 2 : 1); seed++) {
             assertThat(SeedRange.hash(ALL.run(seed))).isEqualTo(sum.hashes().get(seed));
         }
@@ -139,7 +139,7 @@ class SimulationTest {
     }
 
     @Test
-    void someFaultsOfASeedHappenWithoutTheOthers() {
+    void aSubsetOfASeedsFaultsCanBeReplayed() {
         SeedReport all = ALL.only("all", "all").run(3);
         SeedReport none = ALL.only("", "all").run(3);
         assertThat(all.faults()).isNotEmpty();

@@ -17,7 +17,7 @@ class SlowVerificationTest {
     private static final Duration LONG = Duration.ofMinutes(1);
 
     @Test
-    void slowMembersAreNamedAndTheOthersCompared() {
+    void verificationReportsSlowMembersAndComparesTheOthers() {
         RegisterWorkload store = new RegisterWorkload();
         try (var cluster =
                 new SimulatedCluster<>(1, store::newMachine, store.commands(), store.results(), builder -> builder)) {

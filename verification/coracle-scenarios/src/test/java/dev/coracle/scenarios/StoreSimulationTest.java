@@ -57,7 +57,7 @@ class StoreSimulationTest {
 
     @Test
     @Tag("slow")
-    void everyPublicCallIsMadeDuringTheFaultsOrHasAReason() {
+    void everyPublicMethodIsCalledDuringFaultsOrIsExempt() {
         List<String> calls = PublicCalls.of(
                 Store.class,
                 FencedLock.class,

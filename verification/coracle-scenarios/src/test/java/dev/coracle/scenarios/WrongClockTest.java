@@ -80,7 +80,7 @@ class WrongClockTest {
 
     @ParameterizedTest
     @CsvSource({"1,false", "-1,false", "1,true", "-1,true"})
-    void aLeaderWhoseClockIsSetUsesTheOthersTimeAndHandsOver(int years, boolean oneIsDown) {
+    void aLeaderWhoseClockJumpsUsesTheOthersTimeAndHandsOver(int years, boolean oneIsDown) {
         start();
         if (oneIsDown) {
             cluster.kill(third);
@@ -91,7 +91,7 @@ class WrongClockTest {
 
     @ParameterizedTest
     @CsvSource({"1,false", "-1,false", "1,true", "-1,true"})
-    void soDoesOneThatHasStartedWithAWrongClock(int years, boolean oneIsDown) {
+    void aLeaderThatStartsWithAWrongClockUsesTheOthersTimeAndHandsOver(int years, boolean oneIsDown) {
         start();
         cluster.kill(second);
         if (oneIsDown) {
@@ -107,7 +107,7 @@ class WrongClockTest {
     }
 
     @Test
-    void ofThreeDifferentClocksTheMiddleOneLeads() {
+    void theMemberWithTheMedianClockBecomesLeader() {
         start();
         processes.host(leader).setCalendar(YEAR);
         processes.host(second).setCalendar(-YEAR);
@@ -116,7 +116,7 @@ class WrongClockTest {
     }
 
     @Test
-    void aTieThatNothingSettlesLeavesTheLeaderAtWork() {
+    void theLeaderStaysIfOnlyTwoClocksRemainAndTheyDisagree() {
         start();
         cluster.kill(third);
         processes.host(leader).setCalendar(YEAR);
@@ -127,7 +127,7 @@ class WrongClockTest {
     }
 
     @Test
-    void clocksThatAreSetTogetherCountAtOnce() {
+    void aChangeOfAllClocksTakesEffectImmediately() {
         start();
         IntStream.range(0, 3).forEach(host -> processes.host(host).setCalendar(YEAR));
         assertThat(await(cluster.member(leader).propose("timer b", KEY))).isGreaterThan(firstMillis + YEAR);
@@ -136,7 +136,7 @@ class WrongClockTest {
     }
 
     @Test
-    void anIdleHostGivesUpItsGroupsWarnsAndClaimsThemOnlyWhenItsClockIsRight() {
+    void anIdleHostWithAWrongClockWarnsAndLeadsNoGroupUntilItIsCorrected() {
         try (SimulatedHosts hosts =
                 new SimulatedHosts(1, 3, builder -> {}).shards("s", Reminders.TYPE, 3, Codec.utf8(), Codec.int64())) {
             SimulationEnvironment world = TestkitAccess.processes(hosts);

@@ -23,7 +23,7 @@ class EveryCommandTest {
             "effects --up-to", "it belongs to --drop");
 
     @Test
-    void eachCommandThatChangesSomethingIsAnOperationOrExempt() {
+    void everyMutatingClusterCommandIsSimulatedOrExempt() {
         Stream<String> operations = Stream.of(AdminOperationType.values())
                 .flatMap(operation -> operation.commands().stream())
                 .distinct();

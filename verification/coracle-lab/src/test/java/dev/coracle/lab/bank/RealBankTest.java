@@ -28,7 +28,7 @@ class RealBankTest {
     Path directory;
 
     @Test
-    void onTheHeap() {
+    void aBankOnTheHeapSurvivesTheAdminOperations() {
         run(
                 (site, random) -> new SimulatedBank(site, InMemoryAccount::new, random),
                 Set.of(),
@@ -36,7 +36,7 @@ class RealBankTest {
     }
 
     @Test
-    void onRocksDb() {
+    void aBankOnRocksDbSurvivesTheAdminOperations() {
         run(
                 (site, random) -> new SimulatedBank(site, RocksDbAccount::new, random),
                 Set.of(),
@@ -45,7 +45,7 @@ class RealBankTest {
 
     /** Entities have no tenants. */
     @Test
-    void withEntities() {
+    void aBankOfEntitiesSurvivesTheAdminOperations() {
         run(
                 (site, random) -> new EntityBank(site, ShardAccess::onDisk, random, new HashSet<>()),
                 Set.of(AdminOperationType.CREATE),

@@ -13,7 +13,7 @@ class BenchmarkBodiesTest {
 
     @ParameterizedTest
     @CsvSource({"1,1", "1,64", "3,1", "3,64"})
-    void everyCoreAppliesWhatIsProposed(int cores, int entries) {
+    void everyCoreAppliesAllProposals(int cores, int entries) {
         ProposeBenchmark benchmark = new ProposeBenchmark();
         benchmark.cores = cores;
         benchmark.entries = entries;
@@ -40,7 +40,7 @@ class BenchmarkBodiesTest {
     }
 
     @Test
-    void aFollowersTickLeavesNothingToDo() {
+    void aFollowersTickProducesNoWork() {
         TickBenchmark.Follower follower = new TickBenchmark.Follower();
         follower.start();
 
@@ -64,7 +64,7 @@ class BenchmarkBodiesTest {
     /** The members acknowledge in turn, each one more than all before: a majority has what the slowest of it has. */
     @ParameterizedTest
     @CsvSource({"3,8", "5,7", "7,6", "joint,7"})
-    void theIndexThatAMajorityHasIsCommitted(String voters, long committed) {
+    void theQuorumBenchmarkReturnsTheMajoritysIndex(String voters, long committed) {
         QuorumBenchmark benchmark = new QuorumBenchmark();
         benchmark.voters = voters;
         benchmark.configure();
@@ -79,7 +79,7 @@ class BenchmarkBodiesTest {
 
     @ParameterizedTest
     @CsvSource({"0", "255"})
-    void eachAnswerAcknowledgesOneAppend(int inFlight) {
+    void theProgressBenchmarkKeepsTheNumberOfAppendsInFlight(int inFlight) {
         ProgressBenchmark benchmark = new ProgressBenchmark();
         benchmark.inFlight = inFlight;
         benchmark.fill();

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class CoreBenchCommandTest {
     @Test
-    void printsALineForEachBenchmarkAndNothingOfItsRun() throws Exception {
+    void printsOneLinePerBenchmarkAndNoJmhProgress() throws Exception {
         String output = run("--only=Tick.follower", 0);
 
         assertThat(output.lines().filter(line -> line.contains("Tick")))
@@ -22,7 +22,7 @@ class CoreBenchCommandTest {
     }
 
     @Test
-    void aNameThatNoBenchmarkHasIsAUsageError() throws Exception {
+    void anUnknownBenchmarkNameIsAUsageError() throws Exception {
         assertThat(run("--only=Paddle", 2)).contains("--only: no benchmark has 'Paddle' in its name");
     }
 

@@ -22,7 +22,7 @@ class JdbcOnPostgresTest extends JdbcPublisherContract {
     }
 
     @Test
-    void aCollationThatSortsAaLastDropsNothing() throws Exception {
+    void noEventIsDroppedUnderADanishCollation() throws Exception {
         execute("ALTER TABLE payment_sources ALTER last_id TYPE VARCHAR(100) COLLATE \"da-x-icu\"");
         store(database, events(1, 0xaa));
         store(database, events(0xab, 0xab));
@@ -30,7 +30,7 @@ class JdbcOnPostgresTest extends JdbcPublisherContract {
     }
 
     @Test
-    void paddedColumnsWork() throws Exception {
+    void duplicatesAreDetectedWithPaddedCharColumns() throws Exception {
         execute("ALTER TABLE payment_sources ALTER last_id TYPE CHAR(100), ALTER source TYPE CHAR(16)");
         store(database, events(1, 1));
         store(database, events(1, 2));
@@ -38,7 +38,7 @@ class JdbcOnPostgresTest extends JdbcPublisherContract {
     }
 
     @Test
-    void aFailureThatTheWriterSwallowsFailsTheBatch() {
+    void anSqlErrorThatTheWriterSwallowsStillFailsTheBatch() {
         assertThatThrownBy(() -> JdbcPublisher.store(database, PAYMENTS, TABLE, events(1, 1), (connection, fresh) -> {
                     try (var statement = connection.createStatement()) {
                         assertThatThrownBy(() -> statement.execute("SELECT 1 / 0"))

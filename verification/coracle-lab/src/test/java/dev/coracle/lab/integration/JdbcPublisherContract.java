@@ -73,7 +73,7 @@ abstract class JdbcPublisherContract {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aPublisherDropsRepetitionsAndCommitsAndClosesEachConnection(boolean autoCommit) throws Exception {
+    void aPublisherDropsDuplicatesAndCommitsAndClosesEachConnection(boolean autoCommit) throws Exception {
         List<Connection> taken = new ArrayList<>();
         DataSource pool = proxy(DataSource.class, (proxy, method, arguments) -> {
             taken.add(0, connect());
@@ -90,7 +90,7 @@ abstract class JdbcPublisherContract {
     }
 
     @Test
-    void theCallersTransactionDecides() throws Exception {
+    void eventsAreStoredOnlyWhenTheCallersTransactionCommits() throws Exception {
         database.setAutoCommit(false);
         store(database, events(1, 2));
         assertStored(0);
@@ -102,7 +102,7 @@ abstract class JdbcPublisherContract {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aFailedInsertLosesAndRepeatsNothing(boolean autoCommit) throws Exception {
+    void aFailedInsertNeitherLosesNorDuplicatesEvents(boolean autoCommit) throws Exception {
         execute("CREATE UNIQUE INDEX once ON payments (cents); INSERT INTO payments VALUES (3)");
         database.setAutoCommit(autoCommit);
         assertThatThrownBy(() -> store(database, events(1, 5))).isInstanceOf(SQLException.class);
@@ -117,7 +117,7 @@ abstract class JdbcPublisherContract {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void eachCallOfTheConnectionMayFailAndTheRollbackToo(boolean rollbackFails) throws Exception {
+    void eventsAreStoredOnceWhicheverConnectionCallFails(boolean rollbackFails) throws Exception {
         for (int failing = 1; ; failing++) {
             execute("DELETE FROM payments; DELETE FROM payment_sources");
             AtomicInteger left = new AtomicInteger(failing);
@@ -140,7 +140,7 @@ abstract class JdbcPublisherContract {
     }
 
     @Test
-    void anErrorOfTheWriterRollsBack() throws Exception {
+    void anErrorInTheWriterRollsBackTheBatch() throws Exception {
         assertThatThrownBy(() -> JdbcPublisher.store(database, PAYMENTS, TABLE, events(1, 2), (connection, fresh) -> {
                     insert(connection, fresh);
                     throw new StackOverflowError();
@@ -157,7 +157,7 @@ abstract class JdbcPublisherContract {
                 Connection.TRANSACTION_REPEATABLE_READ,
                 Connection.TRANSACTION_SERIALIZABLE
             })
-    void twoLeadersPublishTheSameEventsAtOnce(int isolation) throws Exception {
+    void eventsThatTwoLeadersPublishConcurrentlyAreStoredOnce(int isolation) throws Exception {
         CyclicBarrier together = new CyclicBarrier(2);
         Callable<Boolean> leader = () -> {
             try (Connection own = connect()) {
@@ -185,7 +185,7 @@ abstract class JdbcPublisherContract {
     }
 
     @Test
-    void eachSourceHasItsOwnIds() throws Exception {
+    void eventIdsAreTrackedPerSource() throws Exception {
         List<Event<Long>> batch = new ArrayList<>(events(1, 2));
         batch.add(new Event<>("00000000000000bb", "", new EffectId(1, 1, 0), Instant.EPOCH, 3L));
         batch.addAll(events(2, 2));
@@ -196,7 +196,7 @@ abstract class JdbcPublisherContract {
 
     @ParameterizedTest
     @ValueSource(strings = {"NULL", "''", "'  '"})
-    void aRowWithoutAnIdHasNoEventsYet(String none) throws Exception {
+    void aSourceWithABlankLastIdAcceptsAllEvents(String none) throws Exception {
         execute("INSERT INTO payment_sources VALUES ('" + SOURCE + "', " + none + ")");
         store(database, events(1, 1));
         store(database, events(1, 2));
@@ -204,7 +204,7 @@ abstract class JdbcPublisherContract {
     }
 
     @Test
-    void storedRowsKeepTheirMeaning() throws Exception {
+    void existingSourceRowsStillSuppressDuplicates() throws Exception {
         execute("INSERT INTO payment_sources VALUES ('topic', 'payments'), ('" + SOURCE
                 + "', '0000000000000001-0000000000000001-00000000'); INSERT INTO payments VALUES (1)");
         store(database, events(1, 2));

@@ -128,7 +128,7 @@ class MixedEffectsTest {
     @ParameterizedTest
     @MethodSource("dev.coracle.server.testing.Released#newest")
     @NeedsReleases
-    void eachVersionLeadsEffectsAndMovesAndTheWayBackStaysOpen(Path version) throws Exception {
+    void effectsAndMovesWorkUnderEitherVersionAndARollbackSucceeds(Path version) throws Exception {
         process = Released.start(version, TillParticipant.class);
         released = Side.in(process);
         assertThat(released.perform("origin", "")).contains("/" + version.getFileName() + "/");

@@ -66,7 +66,7 @@ class MixedHostsTest {
     @Tag("every-commit")
     @MethodSource("dev.coracle.server.testing.Released#newest")
     @NeedsReleases
-    void eachVersionServesTheOther(Path version) throws Exception {
+    void aMixedClusterWorksWhicheverVersionFoundedIt(Path version) throws Exception {
         process = Released.start(version, HostParticipant.class);
         released = Side.in(process);
         assertThat(released.perform("origin", "")).contains("/" + version.getFileName() + "/");

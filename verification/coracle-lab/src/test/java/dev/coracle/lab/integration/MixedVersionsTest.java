@@ -80,7 +80,7 @@ class MixedVersionsTest {
     @ParameterizedTest
     @MethodSource("mixtures")
     @NeedsReleases
-    void eachVersionServesTheOther(Path version, Kind kind) throws Exception {
+    void aMixedClusterWorksWhicheverVersionFoundedIt(Path version, Kind kind) throws Exception {
         process = Released.start(version, Participant.class, kind.name());
         try (Participant here = new Participant(kind)) {
             current = here;

@@ -100,7 +100,8 @@ class ReleasedEffectsTest {
     @ParameterizedTest
     @MethodSource("members")
     @NeedsReleases
-    void aMemberOrItsBackupGoesOn(Path version, String name, boolean restored) throws Exception {
+    void aReleasedMemberOrItsBackupResumesItsPendingEffects(Path version, String name, boolean restored)
+            throws Exception {
         unpack(version, "effects");
         Path directory = folder.resolve(restored ? "restored" : name);
         if (restored) {

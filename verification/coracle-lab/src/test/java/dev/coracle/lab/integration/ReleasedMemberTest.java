@@ -114,7 +114,7 @@ class ReleasedMemberTest {
     @ParameterizedTest
     @MethodSource("dev.coracle.server.testing.Released#newest")
     @NeedsReleases
-    void allAreReplacedUnderLoad(Path version, @TempDir Path folder) throws Exception {
+    void replacingAReleasedMemberUnderLoadLosesNoWrite(Path version, @TempDir Path folder) throws Exception {
         Process founder = startFounder(version, folder.resolve("1"));
         List<Raft<Long, Long, Sum>> members = new ArrayList<>();
         AtomicBoolean over = new AtomicBoolean();

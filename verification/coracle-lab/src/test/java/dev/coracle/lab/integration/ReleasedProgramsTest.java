@@ -22,7 +22,7 @@ class ReleasedProgramsTest {
     @ParameterizedTest
     @MethodSource("dev.coracle.server.testing.Released#newest")
     @NeedsReleases
-    void aProgramOfThenRuns(Path version, @TempDir Path folder) throws Exception {
+    void aProgramCompiledAgainstTheReleaseRunsOnThisBuild(Path version, @TempDir Path folder) throws Exception {
         String classPath;
         try (Stream<Path> jars = Files.list(version)) {
             // The released classes come first and hide those of today; behind them are the libraries.

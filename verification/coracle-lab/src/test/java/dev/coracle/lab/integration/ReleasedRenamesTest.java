@@ -44,7 +44,7 @@ class ReleasedRenamesTest {
         "revisions, Parcels, Parcels$Customer, name,  fullName,  backups,       (?<=String |customer\\.)name"
     })
     @NeedsReleases
-    void theDeclarationInTheErrorOpensTheFiles(
+    void aRenamedRecordOpensWithTheDeclarationThatTheErrorSuggests(
             String archive, String program, String record, String former, String name, String backup, String uses)
             throws Exception {
         Map<String, String> expected =

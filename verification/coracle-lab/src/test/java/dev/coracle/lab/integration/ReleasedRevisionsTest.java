@@ -190,7 +190,7 @@ class ReleasedRevisionsTest {
     @ParameterizedTest
     @MethodSource("releases")
     @NeedsReleases
-    void aRecordedStartCountsTowardASuspension(Path version) throws Exception {
+    void aTaskStartRecordedByTheReleaseCountsTowardSuspension(Path version) throws Exception {
         unpack(version);
         CountDownLatch started = new CountDownLatch(1);
         UnaryOperator<RaftHostBuilder> hangInScan = host -> {

@@ -24,7 +24,7 @@ class PlantedBugsMachineryTest {
 
     @Test
     @Tag("slow")
-    void everyKindOfFinderFindsABug() throws Exception {
+    void everyKindOfFinderDetectsAMutant() throws Exception {
         Mutant mutant = Mutants.named("a candidate does not note its own vote");
         assertThat(find(mutant, SCRIPTS, FEW_CLUSTERS, SMALL_WORLDS, VOTE_TESTS))
                 .containsOnlyKeys(SCRIPTS.name(), FEW_CLUSTERS.name(), SMALL_WORLDS.name(), VOTE_TESTS.name());
@@ -32,7 +32,7 @@ class PlantedBugsMachineryTest {
 
     @Test
     @Tag("slow")
-    void aRememberedPlaceCountsOnlyIfItStillShowsTheBug() throws Exception {
+    void aHintCountsOnlyIfItStillDetectsTheMutant() throws Exception {
         Mutant mutant = Mutants.named("a candidate does not note its own vote");
         List<Finder> finders = List.of(SCRIPTS, VOTE_TESTS);
         assertThat(Hunt.at("own scripts: conf_changes_async", mutant, finders))
@@ -43,14 +43,14 @@ class PlantedBugsMachineryTest {
 
     @Test
     @Tag("slow")
-    void theCoreWithoutABugPassesEveryKindOfFinder() throws Exception {
+    void theUnchangedCorePassesEveryKindOfFinder() throws Exception {
         Set<String> files = Set.of("raft/Server.java", "raft/Candidate.java", "raft/RaftLog.java");
         assertThat(Hunt.withoutABug(files, List.of(SCRIPTS, FEW_CLUSTERS, SMALL_WORLDS, VOTE_TESTS)))
                 .isEmpty();
     }
 
     @Test
-    void everyBugHasItsPlaceInTheSourcesOfToday() {
+    void everyMutantMatchesTheCurrentSources() {
         Set<String> names = new HashSet<>();
         for (Mutant mutant : Mutants.ALL) {
             String source = CoreCopy.source(mutant.file());
@@ -62,7 +62,7 @@ class PlantedBugsMachineryTest {
     }
 
     @Test
-    void aPlaceThatIsNotThereOrNotTheOnlyOneIsRefusedByName() {
+    void aMissingOrAmbiguousPatternFailsWithTheMutantsName() {
         Mutant mutant = new Mutant("some bug", "§1", "Server.java", "b", "c");
         assertThat(mutant.plantIn("a b a")).isEqualTo("a c a");
         assertThatThrownBy(() -> mutant.plantIn("a"))
@@ -74,7 +74,7 @@ class PlantedBugsMachineryTest {
     }
 
     @Test
-    void aBugThatDoesNotCompileIsRefused() {
+    void aMutantThatDoesNotCompileIsRejected() {
         Mutant mutant = new Mutant("no Java", "§1", "raft/EntryId.java", "return ", "retrun ");
         assertThatThrownBy(() -> find(mutant, SCRIPTS))
                 .isInstanceOf(AssertionError.class)
@@ -82,7 +82,7 @@ class PlantedBugsMachineryTest {
     }
 
     @Test
-    void whatAFinderSaysWithoutHavingLoadedTheChangedClassIsRefused() {
+    void aResultIsRejectedIfTheMutatedClassWasNotLoaded() {
         Finder liar = new Finder() {
             @Override
             public String name() {

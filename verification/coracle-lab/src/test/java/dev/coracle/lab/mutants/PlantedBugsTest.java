@@ -93,12 +93,12 @@ class PlantedBugsTest {
     /** Else it would say nothing that something is found with a bug. */
     @ParameterizedTest
     @EnumSource
-    void withoutABugNothingIsFound(Mutants.Scope scope) throws Throwable {
+    void unchangedSourcesPass(Mutants.Scope scope) throws Throwable {
         assertThat(resultOf(CONTROLS.get(scope))).isEmpty();
     }
 
     @TestFactory
-    Stream<DynamicTest> isFound() {
+    Stream<DynamicTest> everyMutantIsDetected() {
         Stream<DynamicTest> bugs = HUNTS.keySet().stream()
                 .map(mutant -> DynamicTest.dynamicTest(mutant.name(), () -> requireFound(mutant)));
         return Stream.concat(

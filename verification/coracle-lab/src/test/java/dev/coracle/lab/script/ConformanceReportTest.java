@@ -34,7 +34,7 @@ class ConformanceReportTest {
     }
 
     @Test
-    void takesAFileByWhateverNameItIsGiven() throws IOException {
+    void runsAnExplicitFileWhateverItsExtension() throws IOException {
         write("script", PASSING);
 
         assertThat(run(folder.resolve("script"))).endsWith("1 passed, 0 failed\n");
@@ -42,7 +42,7 @@ class ConformanceReportTest {
     }
 
     @Test
-    void showsTheFirstDifferenceAndGoesOnWithTheNextFile() throws IOException {
+    void showsTheFirstDifferenceAndContinuesWithTheNextFile() throws IOException {
         write(
                 "a.txt",
                 "# The first difference is in line 8.\n" + PASSING + "\nvote  cfg=(1) votes=(n)\n----\nVoteWin\n");
@@ -60,7 +60,7 @@ class ConformanceReportTest {
     }
 
     @Test
-    void showsAnAnswerThatEndsEarly() throws IOException {
+    void reportsOutputThatIsShorterThanExpected() throws IOException {
         write("a.txt", "committed cfg=(1) idx=(5)\n----\n     idx\n>      5    (id=1)\n5\nmore\n");
 
         assertThat(run(folder))
@@ -72,7 +72,7 @@ class ConformanceReportTest {
     }
 
     @Test
-    void showsAnAnswerThatGoesOn() throws IOException {
+    void reportsOutputThatIsLongerThanExpected() throws IOException {
         write("a.txt", "vote cfg=(1) votes=(y)\n----\n\n");
 
         assertThat(run(folder))
@@ -81,7 +81,7 @@ class ConformanceReportTest {
     }
 
     @Test
-    void saysThatOnlyWhiteSpaceAtTheEndDiffers() throws IOException {
+    void reportsThatOnlyTrailingWhitespaceDiffers() throws IOException {
         write("a.txt", "vote cfg=(1) votes=(y)\n----\nVoteWon  \n");
 
         assertThat(run(folder))
@@ -106,7 +106,7 @@ class ConformanceReportTest {
     }
 
     @Test
-    void failsACommandThatMakesNoSense() throws IOException {
+    void failsAScriptWithAnInvalidCommand() throws IOException {
         write("a.txt", PASSING + "\nvote cfg=(1) votes=(maybe)\n----\nVoteWon\n");
 
         assertThat(run(folder))
@@ -114,7 +114,7 @@ class ConformanceReportTest {
     }
 
     @Test
-    void failsAFileThatIsNoText() throws IOException {
+    void failsAFileThatIsNotText() throws IOException {
         Files.write(folder.resolve("a.txt"), new byte[] {'v', (byte) 0xff});
 
         assertThat(run(folder)).startsWith("FAIL " + at("a.txt") + ":1\n  the file is not UTF-8\n");
@@ -133,7 +133,7 @@ class ConformanceReportTest {
     }
 
     @Test
-    void saysThatThereIsNothingToRun() {
+    void reportsThatNoScriptWasFound() {
         assertThat(run(folder)).isEqualTo("no script to run: no *.txt below " + folder + "\n0 passed, 0 failed\n");
         assertThat(status).isEqualTo(2);
 

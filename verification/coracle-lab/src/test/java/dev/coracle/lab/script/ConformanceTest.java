@@ -20,7 +20,7 @@ import org.junit.jupiter.api.TestFactory;
 /** Runs the scripts of etcd's raft library where they are at hand, and the project's own, each as a test. */
 class ConformanceTest {
     @TestFactory
-    Stream<DynamicTest> answersAsEtcdDoes() throws IOException {
+    Stream<DynamicTest> etcdsScriptsPass() throws IOException {
         String shared = System.getProperty("coracle.shared", "");
         Path folder = Path.of(shared).resolve("conformance");
         if (shared.isEmpty() || !Files.isDirectory(folder)) {
@@ -31,7 +31,7 @@ class ConformanceTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> answersAsTheProjectsOwnScriptsExpect() throws IOException, URISyntaxException {
+    Stream<DynamicTest> theProjectsOwnScriptsPass() throws IOException, URISyntaxException {
         URL folder = ConformanceTest.class.getResource("/scripts");
         assertThat(folder).isNotNull();
         return scriptsIn(Path.of(folder.toURI()));

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class DataDrivenScriptParserTest {
     @Test
-    void readsCommandInputAndAnswerWithTheirLines() throws ScriptSyntaxException {
+    void readsCommandInputAndExpectedOutputWithLineNumbers() throws ScriptSyntaxException {
         List<ScriptDirective> directives = parse("""
                 # A comment.
 
@@ -54,7 +54,7 @@ class DataDrivenScriptParserTest {
     }
 
     @Test
-    void keepsSpacesInsideParenthesesExceptBehindCommas() throws ScriptSyntaxException {
+    void keepsSpacesInsideParenthesesExceptAfterCommas() throws ScriptSyntaxException {
         assertThat(arguments("do k=( a , b )")).containsExactly(argument("k", " a ", "b "));
     }
 
@@ -70,14 +70,14 @@ class DataDrivenScriptParserTest {
     }
 
     @Test
-    void endsAnAnswerAtALineOfWhiteSpace() throws ScriptSyntaxException {
+    void endsTheExpectedOutputAtABlankLine() throws ScriptSyntaxException {
         assertThat(parse("do\n----\n  kept \n \t\nagain\n----\nlast"))
                 .extracting(ScriptDirective::command, ScriptDirective::expected)
                 .containsExactly(tuple("do", "  kept \n"), tuple("again", "last\n"));
     }
 
     @Test
-    void readsAnswersWithEmptyLinesBetweenDoubledSeparators() throws ScriptSyntaxException {
+    void keepsEmptyLinesBetweenDoubledSeparators() throws ScriptSyntaxException {
         List<ScriptDirective> directives = parse("do\n----\n----\none\n\n----\ntwo\n----\n----\n\nnext\n----\n");
 
         assertThat(directives)
@@ -101,7 +101,7 @@ class DataDrivenScriptParserTest {
     }
 
     @Test
-    void passesSubtestsThatAreWellFormed() throws ScriptSyntaxException {
+    void skipsWellFormedSubtestMarkers() throws ScriptSyntaxException {
         assertThat(parse("subtest a\nsubtest b\ndo\n----\nok\n\nsubtest end b\nsubtest end\n"))
                 .extracting(ScriptDirective::command)
                 .containsExactly("do");
@@ -114,25 +114,25 @@ class DataDrivenScriptParserTest {
     }
 
     @Test
-    void refusesArgumentsThatItCannotRead() {
+    void rejectsMalformedArguments() {
         refuses("\ndo a k=(1,(2)\n----\n", 2, "cannot parse directive at column 6: do a k=(1,(2)");
         refuses("do k=(1)x\n", 1, "cannot parse directive at column 4: do k=(1)x");
         refuses("do =x\n", 1, "cannot parse directive at column 4: do =x");
     }
 
     @Test
-    void refusesAContinuationOfNothing() {
+    void rejectsADanglingLineContinuation() {
         refuses("do a \\", 1, "nothing follows the \\ at the end of the line");
     }
 
     @Test
-    void refusesDoubledSeparatorsThatDoNotEndTheAnswer() {
+    void rejectsDoubledSeparatorsThatDoNotEndTheExpectedOutput() {
         refuses("do\n----\n----\none\n----\n", 5, "no doubled separator ends the answer");
         refuses("do\n----\n----\none\n----\n----\nnext\n", 7, "the line after a doubled separator is not empty");
     }
 
     @Test
-    void refusesSubtestsThatAreNotWellFormed() {
+    void rejectsMalformedSubtests() {
         refuses("subtest\n", 1, "not of the form: subtest NAME, or: subtest end [NAME]");
         refuses("subtest a=b\n", 1, "not of the form: subtest NAME, or: subtest end [NAME]");
         refuses("subtest end a b\n", 1, "not of the form: subtest NAME, or: subtest end [NAME]");
@@ -143,7 +143,7 @@ class DataDrivenScriptParserTest {
     }
 
     @Test
-    void refusesLinesWithoutBound() {
+    void rejectsAnOverlongLine() {
         refuses("do\n" + "x".repeat(65_537) + "\n", 2, "the line has 65537 characters, more than 65536");
     }
 

@@ -20,7 +20,7 @@ class ScriptRunnerTest {
             """;
 
     @Test
-    void tellsTheLanguageByItsFirstKnownCommand() {
+    void detectsTheLanguageFromTheFirstKnownCommand() {
         assertThat(run("vote\n----\nVoteWon\n")).isEqualTo(new ScriptResult.Passed(FILE));
         assertThat(run("what\n----\nunknown command\n\nleave-joint\n----\ncan't leave a non-joint config\n"))
                 .isEqualTo(new ScriptResult.Passed(FILE));
@@ -35,13 +35,13 @@ class ScriptRunnerTest {
     }
 
     @Test
-    void expectsNoAnswerWithoutASeparator() {
+    void expectsNoOutputWithoutASeparator() {
         assertThat(run("raft-state\n"))
                 .isEqualTo(new ScriptResult.Differs(FILE, 2, "raft-state", 1, "", "ok", true, false));
     }
 
     @Test
-    void forgetsOneScriptBeforeTheNext() {
+    void keepsNoStateBetweenScripts() {
         String addsNodeOne = """
                 add-nodes 1
                 ----
@@ -55,7 +55,7 @@ class ScriptRunnerTest {
     }
 
     @Test
-    void endsAtABrokenInvariant() {
+    void stopsAtABrokenInvariant() {
         breaks(
                 TWO_QUIET_NODES + "compact 1 100\n----\n",
                 9,
@@ -63,7 +63,7 @@ class ScriptRunnerTest {
     }
 
     @Test
-    void endsWhenStabilizeDoesNot() {
+    void stopsIfStabilizeDoesNotTerminate() {
         // Snapshots that no leader sent make two followers take each other for the leader. A proposal goes round for
         // ever.
         breaks(TWO_QUIET_NODES + """
@@ -90,7 +90,7 @@ class ScriptRunnerTest {
     }
 
     @Test
-    void endsAtANodeThatCouldNotBeStartedAgain() {
+    void stopsIfANodeCannotBeRestarted() {
         // It applied an entry and lost the news that it is committed.
         breaks("""
                         log-level none
@@ -148,7 +148,7 @@ class ScriptRunnerTest {
     }
 
     @Test
-    void endsAtNodesThatAreNotThere() {
+    void stopsAtAnUnknownNode() {
         breaks("campaign 1\n----\n", 1, "campaign 1: there is no node 1, only 0");
         breaks(TWO_QUIET_NODES + "stabilize 3\n----\n", 9, "stabilize 3: there is no node 3, only 2");
         breaks("status 0\n----\n", 1, "status 0: there is no node 0, only 0");
@@ -159,7 +159,7 @@ class ScriptRunnerTest {
     }
 
     @Test
-    void endsAtArgumentsThatMakeNoSense() {
+    void stopsAtInvalidArguments() {
         breaks("campaign\n----\n", 1, "campaign: campaign needs at least 1 arguments, has 0");
         breaks("campaign one\n----\n", 1, "campaign one: strconv.ParseUint: parsing \"one\": invalid syntax");
         breaks("add-nodes 4294967296\n----\n", 1, "add-nodes 4294967296: 4294967296 is greater than 2147483647");

@@ -23,7 +23,7 @@ class FaultScheduleTest {
     private static final Set<FaultType> ALL = EnumSet.range(FaultType.KILL, FaultType.SLOW_LINK);
 
     @Test
-    void theSeedDecides() {
+    void theSeedDeterminesTheSchedule() {
         assertThat(FaultSchedule.of(7, 3, ALL, MINUTE)).isEqualTo(FaultSchedule.of(7, 3, ALL, MINUTE));
         assertThat(FaultSchedule.of(7, 3, ALL, MINUTE)).isNotEqualTo(FaultSchedule.of(8, 3, ALL, MINUTE));
     }
@@ -55,14 +55,14 @@ class FaultScheduleTest {
     }
 
     @Test
-    void aFullDiskWaitsUntilItsMemberHasStarted() {
+    void aFullDiskIsNeverInjectedDuringAStart() {
         assertThat(FaultSchedule.of(1, 3, EnumSet.of(FaultType.FULL_DISK), MINUTE.multipliedBy(10)))
                 .isNotEmpty()
                 .noneMatch(Step::isEarly);
     }
 
     @Test
-    void onlyTheFaultsThatAreAskedForCome() {
+    void onlyRequestedFaultsAreScheduled() {
         assertThat(FaultSchedule.of(1, 3, EnumSet.of(FaultType.CUT, FaultType.PAUSE), MINUTE))
                 .extracting(Step::fault)
                 .isNotEmpty()
@@ -73,14 +73,14 @@ class FaultScheduleTest {
     }
 
     @Test
-    void aPauseIsLongerThanAnElectionTakes() {
+    void aPauseOutlastsAnElection() {
         // Ten ticks of 100 ms without a leader, twenty at most, are an election timeout.
         assertThat(FaultType.PAUSE.minHoldMillis).isGreaterThan(2_000);
     }
 
     @ParameterizedTest
     @ValueSource(ints = {3, 4, 5})
-    void anUpgradeEndsWithAllInTheNewerVersionAndGoesBackOnlyWhileOneIsOlder(int members) {
+    void anUpgradeEndsOnTheNewVersionAndRollsBackOnlyInAMixedCluster(int members) {
         for (long seed = 0; seed < 200; seed++) {
             Set<Integer> older =
                     new TreeSet<>(IntStream.range(0, members).boxed().toList());
@@ -114,7 +114,7 @@ class FaultScheduleTest {
     }
 
     @Test
-    void anUpgradeHasEverythingOnceWhateverTheSeed() {
+    void everyUpgradeReplacesTheLeaderOnceAndLetsEachVersionFallBehind() {
         for (long seed = 0; seed < 200; seed++) {
             List<Move> moves = FaultSchedule.upgrade(seed, 3);
             assertThat(moves).as("seed %d", seed).isEqualTo(FaultSchedule.upgrade(seed, 3));
@@ -128,7 +128,7 @@ class FaultScheduleTest {
     }
 
     @Test
-    void powerCutsOfAllLeaveTimeBetween() {
+    void clusterWidePowerCutsAreSpacedApart() {
         assertThat(FaultSchedule.powerCuts(Duration.ofSeconds(15)))
                 .extracting(Step::fault, Step::atMillis)
                 .containsExactly(tuple(FaultType.POWER_ALL, 6_000), tuple(FaultType.POWER_ALL, 12_000));

@@ -28,7 +28,7 @@ class HistoryRecordingCallerTest {
         "RETRY, 6, false",
         "NOT_DONE, 6, false"
     })
-    void anAdditionThatFailedCountsOnceAtMostAndOnlyIfItsOutcomeIsUnknown(
+    void aFailedAdditionMayCountOnceOnlyIfItsOutcomeIsUnknown(
             Certainty certainty, long read, boolean linearizable, @TempDir Path folder) throws IOException {
         calls.make("a", Counter.add(1), () -> 1L);
         calls.make("a", Counter.add(5), () -> {

@@ -12,7 +12,7 @@ class LockReportCollectorTest {
     private final LockReportCollector evidence = new LockReportCollector();
 
     @Test
-    void holdsOneAfterTheOtherAndHoldsOfDifferentNamesPass() {
+    void sequentialHoldsAndHoldsOfDifferentLocksPass() {
         report("a", "VALID lock 5 10 15", "VALID lock 5 10 20", "VALID election 3 12 40");
         report("b", "VALID lock 7 21 30");
 
@@ -21,7 +21,7 @@ class LockReportCollectorTest {
     }
 
     @Test
-    void aHoldThatIsStillValidWhenLaterOnesBeginIsSeen() {
+    void overlappingHoldsAreDetected() {
         report("a", "VALID lock 5 10 15", "VALID lock 5 10 50");
         report("b", "VALID lock 7 20 25", "VALID lock 9 30 35");
 
@@ -29,7 +29,7 @@ class LockReportCollectorTest {
     }
 
     @Test
-    void tokensThatFallOrRepeatAreSeen() {
+    void decreasingOrRepeatedTokensAreDetected() {
         report("a", "VALID lock 7 10 15");
         report("b", "VALID lock 7 20 25", "VALID lock 6 30 35");
 
@@ -47,7 +47,7 @@ class LockReportCollectorTest {
     }
 
     @Test
-    void aLockThatIsNeverFreeAgainIsSeen() {
+    void aLockThatIsNeverReleasedIsDetected() {
         report("a", "VALID lock 5 1 2");
         evidence.holds.died("lock", 5, 10, Duration.ofDays(1));
 
@@ -55,7 +55,7 @@ class LockReportCollectorTest {
     }
 
     @Test
-    void aLateWriteIsRefusedByItsToken() {
+    void aLateWriteWithAStaleTokenIsRefused() {
         evidence.resources.paused("lock", 5);
         report("b", "WRITE lock 7 20", "WRITE lock 7 20", "WRITE election 3 5");
         report("a", "WRITE lock 5 10");
@@ -65,7 +65,7 @@ class LockReportCollectorTest {
     }
 
     @Test
-    void aLateWriteWhoseTokenLetsItPassIsSeen() {
+    void anAcceptedLateWriteIsDetected() {
         evidence.resources.paused("lock", 7);
         report("b", "WRITE lock 7 20");
         report("a", "WRITE lock 7 10");
@@ -75,7 +75,7 @@ class LockReportCollectorTest {
     }
 
     @Test
-    void aWatchMayBeginAgainInANewProcess() {
+    void aWatchMayRestartInANewProcess() {
         report("a", "WATCHING 2", "EVENTS 2 22", "WATCHING 4", "EVENTS 4 44");
         report("b", "WATCHING 3", "EVENTS 3 33", "EVENTS 4 44");
 
@@ -83,21 +83,21 @@ class LockReportCollectorTest {
     }
 
     @Test
-    void aGapIsSeen() {
+    void aGapInAWatchIsDetected() {
         report("a", "WATCHING 2", "EVENTS 2 22", "EVENTS 4 44");
 
         assertFails(evidence.watchers.noGapOrRepetition(4), "a heard of revision 4 instead of 3");
     }
 
     @Test
-    void aRepetitionIsSeen() {
+    void aDuplicateWatchEventIsDetected() {
         report("a", "WATCHING 2", "EVENTS 2 22", "EVENTS 2 22");
 
         assertFails(evidence.watchers.noGapOrRepetition(2), "a heard of revision 2 instead of 3");
     }
 
     @Test
-    void watchesThatDisagreeAreSeen() {
+    void watchesThatDisagreeAreDetected() {
         report("a", "WATCHING 2", "EVENTS 2 22");
         report("b", "WATCHING 2", "EVENTS 2 23");
 
@@ -105,14 +105,14 @@ class LockReportCollectorTest {
     }
 
     @Test
-    void aWatchThatFallsSilentIsSeen() {
+    void aStalledWatchIsDetected() {
         report("a", "WATCHING 2", "EVENTS 2 22");
 
         assertFails(evidence.watchers.noGapOrRepetition(3), "a never heard of revision 3");
     }
 
     @Test
-    void aRunInWhichNothingHappenedPassesNothing() {
+    void anEmptyRunFailsEveryCheck() {
         assertThat(List.of(
                         evidence.holds.neverTwo(),
                         evidence.holds.tokensRise(),

@@ -18,7 +18,7 @@ class LostWriteCheckResultTest {
     private final List<OnceWrite> writes = List.of(acknowledged, refused, unknown);
 
     @Test
-    void whatWasAcknowledgedMustBeThereAndWhatWasRefusedMustNot() {
+    void passesIfAcknowledgedWritesArePresentAndRefusedOnesAbsent() {
         assertThat(LostWriteCheckResult.of(writes, Map.of(1L, value("a"), 2L, NOTHING, 3L, NOTHING)))
                 .isEqualTo(new LostWriteCheckResult(1, List.of(), 1, List.of()));
         assertThat(LostWriteCheckResult.of(writes, Map.of(1L, value("a"), 2L, NOTHING, 3L, value("c"))))
@@ -26,7 +26,7 @@ class LostWriteCheckResultTest {
     }
 
     @Test
-    void anAcknowledgedWriteIsLostIfItIsNotThereOrAnotherOneIs() {
+    void aMissingOrOverwrittenAcknowledgedWriteIsReportedAsLost() {
         assertThat(LostWriteCheckResult.of(writes, Map.of(1L, NOTHING)).lost()).containsExactly(acknowledged);
         assertThat(LostWriteCheckResult.of(writes, Map.of(1L, value("b"))).lost())
                 .containsExactly(acknowledged);
@@ -34,7 +34,7 @@ class LostWriteCheckResultTest {
     }
 
     @Test
-    void aRefusedWriteThatIsThereIsReported() {
+    void aRefusedWriteThatWasAppliedIsReported() {
         assertThat(LostWriteCheckResult.of(writes, Map.of(1L, value("a"), 2L, value("b")))
                         .done())
                 .containsExactly(refused);

@@ -38,7 +38,7 @@ class RequestHistoryRecorderTest {
                 "413 | too large | FAILED",
                 "500 | the request failed unexpectedly; see the member's log | UNKNOWN",
             })
-    void whatIsNotCertainIsUnknown(int status, String text, Outcome outcome) {
+    void anAmbiguousResponseHasAnUnknownOutcome(int status, String text, Outcome outcome) {
         assertThat(RequestHistoryRecorder.outcome(new Answer(status, text))).isEqualTo(outcome);
     }
 
@@ -70,7 +70,7 @@ class RequestHistoryRecorderTest {
     }
 
     @Test
-    void aStaleReadMayMissIt() {
+    void aStaleReadMayMissAnAcknowledgedWrite() {
         int write = recorder.write("a", 1, "x");
         recorder.written(write, OK);
         readStale(404, "");
@@ -78,7 +78,7 @@ class RequestHistoryRecorderTest {
     }
 
     @Test
-    void staleReadsOfAHostGoBackOnlyWithANewReplica() {
+    void staleReadsOfAHostMayRegressOnlyOnANewReplica() {
         recorder.written(recorder.write("a", 1, "x"), OK);
         readStale(200, "x, replica 2");
         readStale(404, ", replica 7");
@@ -114,7 +114,7 @@ class RequestHistoryRecorderTest {
     }
 
     @Test
-    void recentWritesOfKeysThatAreWrittenOnceAreFound() {
+    void writesToWriteOnceKeysAreFoundByRecency() {
         assertThat(recorder.onceWrite(0)).isNull();
         OnceWrite first = new OnceWrite(1, "a", Outcome.OK);
         OnceWrite second = new OnceWrite(2, "b", Outcome.UNKNOWN);

@@ -35,14 +35,14 @@ class TortureCommandTest {
         "--upgrade-from=pom.xml --faults=KILL, cannot be given with --upgrade-from",
         "--upgrade-from=pom.xml --lying-disk, --upgrade-from: cannot be given with --lying-disk",
     })
-    void wrongArgumentsAreNamedBeforeAnythingIsStarted(String arguments, String complaint) {
+    void invalidArgumentsAreReportedBeforeAnyProcessStarts(String arguments, String complaint) {
         assertThat(run(arguments.split(" ", -1))).isEqualTo(2);
         assertThat(err.toString()).contains(complaint);
         assertThat(out.toString()).isEmpty();
     }
 
     @Test
-    void aFolderThatIsNotEmptyIsLeftAlone(@TempDir Path folder) throws IOException {
+    void aNonEmptyDirectoryIsLeftUntouched(@TempDir Path folder) throws IOException {
         Path file = Files.writeString(folder.resolve("mine"), "x");
         // Confined, so that nothing is started for it.
         assertThat(run("--confined=by a test", "--dir=" + folder)).isEqualTo(2);
@@ -57,7 +57,7 @@ class TortureCommandTest {
     }
 
     @Test
-    void aFaultThatCannotBeHadHereIsNotLeftOutInSilence(@TempDir Path folder) throws IOException {
+    void anUnsupportedFaultIsReportedInsteadOfSkipped(@TempDir Path folder) throws IOException {
         Path kept = folder.resolve("kept");
         assertThat(run("--confined=by a test", "--dir=" + kept, "--faults=CUT")).isEqualTo(3);
         assertThat(out.toString()).contains("CUT        no   by a test", "there is no CUT here: by a test");

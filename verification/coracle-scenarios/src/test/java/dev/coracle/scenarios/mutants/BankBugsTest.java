@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("background")
 class BankBugsTest {
     @Test
-    void aScriptFindsTheGroupThatABackupMisses(@TempDir Path intact, @TempDir Path mutated) throws Exception {
+    void aScriptDetectsAGroupThatIsMissingFromABackup(@TempDir Path intact, @TempDir Path mutated) throws Exception {
         assertThat(BackupDuringCreationScenario.run(intact, "127.0.0.1:" + Ports.free()))
                 .containsExactlyInAnyOrder("bank", "new");
         try (MutatingClassLoader copy = HarnessHunt.plant(BankBugs.MISSED_GROUP)) {
@@ -32,7 +32,7 @@ class BankBugsTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> isFoundByItsInvariant() {
+    Stream<DynamicTest> everyMutantViolatesItsInvariant() {
         return BankBugs.ALL.stream()
                 .filter(bug -> !bug.equals(BankBugs.MISSED_GROUP))
                 .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> StoreBugsTest.requireFound(bug)));

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.TestFactory;
 @Tag("background")
 class CheckpointBugsTest {
     @TestFactory
-    Stream<DynamicTest> isFoundByItsInvariant() {
+    Stream<DynamicTest> everyMutantViolatesItsInvariant() {
         return CheckpointBugs.ALL.stream()
                 .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> StoreBugsTest.requireFound(bug)));
     }

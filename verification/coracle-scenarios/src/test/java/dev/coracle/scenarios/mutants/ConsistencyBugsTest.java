@@ -10,7 +10,7 @@ import org.junit.jupiter.api.TestFactory;
 @Tag("background")
 class ConsistencyBugsTest {
     @TestFactory
-    Stream<DynamicTest> isFoundByItsInvariant() {
+    Stream<DynamicTest> everyMutantViolatesItsInvariant() {
         return ConsistencyBugs.ALL.stream()
                 .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> StoreBugsTest.requireFound(bug)));
     }

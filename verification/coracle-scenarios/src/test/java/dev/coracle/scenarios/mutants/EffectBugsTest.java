@@ -10,7 +10,7 @@ import org.junit.jupiter.api.TestFactory;
 @Tag("background")
 class EffectBugsTest {
     @TestFactory
-    Stream<DynamicTest> isFoundByItsInvariant() {
+    Stream<DynamicTest> everyMutantViolatesItsInvariant() {
         return EffectBugs.ALL.stream()
                 .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> StoreBugsTest.requireFound(bug)));
     }

@@ -23,7 +23,7 @@ class HarnessBugsMachineryTest {
 
     @Test
     @Tag("slow")
-    void anAnswerBeforeItsSyncIsFoundAtOnce() throws Exception {
+    void aResponseBeforeItsSyncIsDetectedImmediately() throws Exception {
         Mutant first = HarnessBugs.ALL.get(0);
         assertThat(HarnessHunt.after(first, 3))
                 .hasValueSatisfying(

@@ -82,12 +82,12 @@ class HarnessBugsTest {
 
     /** The control: finding a planted bug means nothing if the unchanged code fails too. */
     @Test
-    void withoutABugNothingIsFound() throws Throwable {
+    void unchangedSourcesPass() throws Throwable {
         assertThat(resultOf(control)).isEmpty();
     }
 
     @TestFactory
-    Stream<DynamicTest> isFound() {
+    Stream<DynamicTest> everyMutantIsDetected() {
         Stream<DynamicTest> bugs =
                 BUGS.stream().map(mutant -> DynamicTest.dynamicTest(mutant.name(), () -> requireFound(mutant)));
         return Stream.concat(

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.TestFactory;
 @Tag("background")
 class LeadershipBugsTest {
     @TestFactory
-    Stream<DynamicTest> isFoundByItsInvariant() {
+    Stream<DynamicTest> everyMutantViolatesItsInvariant() {
         return LeadershipBugs.ALL.stream()
                 .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> StoreBugsTest.requireFound(bug)));
     }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.TestFactory;
 @Tag("background")
 class LostMemberBugsTest {
     @TestFactory
-    Stream<DynamicTest> isFoundByItsInvariant() {
+    Stream<DynamicTest> everyMutantViolatesItsInvariant() {
         return LostMemberBugs.ALL.stream()
                 .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> StoreBugsTest.requireFound(bug)));
     }

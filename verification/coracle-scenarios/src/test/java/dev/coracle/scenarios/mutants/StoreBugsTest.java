@@ -17,7 +17,7 @@ class StoreBugsTest {
     private static final int SEEDS = 200;
 
     @TestFactory
-    Stream<DynamicTest> isFoundByItsInvariant() {
+    Stream<DynamicTest> everyMutantViolatesItsInvariant() {
         return StoreBugs.ALL.stream().map(bug -> DynamicTest.dynamicTest(bug.name(), () -> requireFound(bug)));
     }
 

@@ -21,7 +21,7 @@ class RegisterModelTest {
 
     /** Also checks that the model's hints for the search are true of every step of the state machine. */
     @Test
-    void theModelDoesWhatTheMachineDoes() {
+    void theModelAndTheStateMachineReturnTheSameResults() {
         for (String key : List.of("r", "l", "c")) {
             for (long seed = 1; seed <= RUNS; seed++) {
                 compare(key, new SplittableRandom(seed));

@@ -62,7 +62,7 @@ class LowCapacityClusterTest {
     }
 
     @Test
-    void aLongLogDoesNotKeepASmallStateFromItsCopy() {
+    void aSmallStateWithALongLogIsCopiedToAHostWithLittleHeap() {
         start(1, 1);
         int tight = hosts.join(new Room(6, AMPLE));
         var session = ask(client ->
@@ -76,7 +76,7 @@ class LowCapacityClusterTest {
     }
 
     @Test
-    void aLongLogDoesNotRefuseTheDrainOfASmallState() {
+    void aSmallStateWithALongLogCanBeDrained() {
         start(1, 1);
         int tight = hosts.join(new Room(6, AMPLE));
         var session = ask(client ->
@@ -89,7 +89,7 @@ class LowCapacityClusterTest {
     }
 
     @Test
-    void heapsThatAreFullOfGarbageRefuseNothing() {
+    void garbageInTheHeapDoesNotBlockADrain() {
         start(32, 1);
         int target = hosts.join(new Room(64, AMPLE));
         assertThat(status().details().rooms().values()).allMatch(room -> room.usedHeapBytes() == room.heapBytes());
@@ -134,7 +134,7 @@ class LowCapacityClusterTest {
     }
 
     @Test
-    void aMissingCopyWaitsForRoomAndIsMadeDuringAPause() {
+    void aLostReplicaIsReplacedOnceThereIsCapacityEvenIfMovesArePaused() {
         start(256, 1);
         hosts.join(new Room(AMPLE, 64));
         ask(HostClient::pauseMoves);
@@ -144,7 +144,7 @@ class LowCapacityClusterTest {
     }
 
     @Test
-    void aReplicaThatIsLargerThanItsSnapshotIsGivenUpAndGoesElsewhere() {
+    void aReplicaThatOutgrowsItsSnapshotIsAbandonedAndPlacedElsewhere() {
         start(32, 8);
         int tight = hosts.join(new Room(64, AMPLE));
         hosts.lose(2);
@@ -154,7 +154,7 @@ class LowCapacityClusterTest {
     }
 
     @Test
-    void aReplicaThatWasGivenUpIsNotLoadedAtTheNextStart() {
+    void anAbandonedReplicaIsNotLoadedAtTheNextStart() {
         start(32, 8);
         int tight = hosts.join(new Room(64, AMPLE));
         ask(client -> client.move("orders", id(0), id(tight)));
