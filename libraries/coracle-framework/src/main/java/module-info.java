@@ -25,7 +25,8 @@ module dev.coracle {
             dev.coracle.metrics;
     exports dev.coracle.internal.extension to
             dev.coracle.entities,
-            dev.coracle.store;
+            dev.coracle.store,
+            dev.coracle.testkit;
     exports dev.coracle.internal.records to
             dev.coracle.entities,
             dev.coracle.store;

@@ -7,6 +7,8 @@ module dev.coracle.store {
     requires static transitive org.jspecify;
 
     exports dev.coracle.store;
+    exports dev.coracle.store.internal.access to
+            dev.coracle.testkit;
     exports dev.coracle.store.internal.client to
             dev.coracle.etcd,
             dev.coracle.testkit;

@@ -139,12 +139,7 @@ public final class ClusterClient implements AutoCloseable {
             return open(World.real());
         }
 
-        /**
-         * Creates the client in the given runtime environment, such as a simulation.
-         *
-         * @throws IllegalArgumentException if no address was set
-         */
-        public ClusterClient open(World world) {
+        ClusterClient open(World world) {
             if (addresses.isEmpty()) {
                 throw new IllegalArgumentException("addresses: there must be at least one");
             }

@@ -4,12 +4,9 @@ import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.records.BytesCodec;
 import dev.coracle.internal.records.EnumEncoding;
 import dev.coracle.internal.records.FunctionBasedCodec;
-import dev.coracle.internal.records.GenericTypeValueCodec;
-import dev.coracle.internal.records.GenericValueCodec;
 import dev.coracle.internal.records.ListCodec;
 import dev.coracle.internal.records.NullableCodec;
 import dev.coracle.internal.records.RecordCodec;
-import java.lang.reflect.Type;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -50,22 +47,6 @@ public interface Codec<T extends @Nullable Object> {
      * @param <T> the type of the values
      */
     interface Plain<T> extends Codec<T> {}
-
-    /**
-     * A command codec that knows which version of Coracle's data format (format level) each command needs. Members and
-     * clients send a command only after the cluster has made that level the minimum for all its members. For Coracle's
-     * own modules, such as the store; applications use {@link RaftBuilder#commandVersion} instead.
-     *
-     * @param <T> the type of the commands
-     * @hidden
-     */
-    interface Leveled<T> extends Codec<T> {
-        /**
-         * Returns the minimum {@linkplain MemberReport#formatLevel format level} (data format version) that a member
-         * needs to apply the command, or 0 if that level is 4 or lower. This method must be fast.
-         */
-        int levelOf(T command);
-    }
 
     /**
      * A codec that ignores unknown fields when it decodes a result, so that older clients can read the results of newer
@@ -305,33 +286,5 @@ public interface Codec<T extends @Nullable Object> {
      */
     static <T> Codec<T> records(Class<T> type) {
         return new RecordCodec<>(type);
-    }
-
-    /**
-     * Returns a codec for {@code Void} or for any reference type that {@link #records} supports as a field, such as
-     * {@code List<Booking>}. The codec accepts {@code null}, and has the same encoding and evolution rules as
-     * {@code records}. For Coracle's own modules; applications do not need this method.
-     *
-     * @throws IllegalArgumentException if the type is not supported
-     * @hidden
-     */
-    static Shaped<@Nullable Object> ofType(Type type) {
-        return new GenericTypeValueCodec(type);
-    }
-
-    /**
-     * Returns a codec that reads and writes values using only their {@link Shaped#shape schema}, without needing their
-     * Java classes. For Coracle's own modules; applications do not need this method.
-     *
-     * <p>A record is represented as a {@code List} of its fields, and a collection, array or optional as a {@code List}
-     * of its elements. A map is a {@code List} of alternating keys and values. An enum constant is its name. A value of
-     * a sealed interface is a {@code Map.Entry} of the permitted type's simple name and the value. Other values
-     * represent themselves. Trailing fields that are missing from a record's list have their default values.
-     *
-     * @throws IllegalArgumentException if the schema is corrupt
-     * @hidden
-     */
-    static Codec<@Nullable Object> ofShape(byte[] shape) {
-        return new GenericValueCodec(shape);
     }
 }

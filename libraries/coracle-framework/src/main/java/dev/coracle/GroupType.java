@@ -76,15 +76,7 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
         return create(name, (group, world) -> () -> machines.apply(group), false, commands, results);
     }
 
-    /**
-     * Creates a group type like {@link #of}, but each replica runs a {@link GroupService}: a state machine together
-     * with its background work, such as the expiry of the key-value store's leases. Each replica applies commands on a
-     * dedicated thread; see {@link #ownApplier}. For Coracle's own modules; applications do not need this method.
-     *
-     * @param services creates a service in the host's runtime environment, each time a replica starts
-     * @hidden
-     */
-    public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupType<C, R, S> ofService(
+    static <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupType<C, R, S> ofService(
             String name,
             Function<World, ? extends GroupService<C, R, S>> services,
             Codec<C> commands,
@@ -177,17 +169,6 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
      */
     public GroupType<C, R, S> commandVersion(ToIntFunction<? super C> value) {
         return with(builder -> builder.commandVersion(value));
-    }
-
-    /**
-     * Returns a copy of this type that knows which version of Coracle's data format (format level) each command needs.
-     * The given function maps a command to the lowest level that can apply it; see {@link RaftBuilder#commandLevel}.
-     * For Coracle's own modules; applications do not need this method.
-     *
-     * @hidden
-     */
-    public GroupType<C, R, S> commandLevel(ToIntFunction<? super C> value) {
-        return with(builder -> builder.commandLevel(value));
     }
 
     /**

@@ -210,12 +210,7 @@ public final class HostClient implements AutoCloseable {
             return open(World.real());
         }
 
-        /**
-         * Creates the client in the given runtime environment, such as a simulation.
-         *
-         * @throws IllegalArgumentException if no address was set
-         */
-        public HostClient open(World world) {
+        HostClient open(World world) {
             if (addresses.isEmpty()) {
                 throw new IllegalArgumentException("addresses: there must be at least one");
             }

@@ -4,6 +4,7 @@ import dev.coracle.codec.Dialect;
 import dev.coracle.effects.EffectsControl;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.effects.Once;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.backup.BackupSource;
 import dev.coracle.internal.backup.GroupBackupFormat;
 import dev.coracle.internal.backup.LastBackupTracker;
@@ -75,6 +76,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         implements Proposer<C, R>, AutoCloseable {
+    static {
+        FrameworkAccess.install(new PackageAccess());
+    }
+
     static {
         MemberAccessor.install(
                 member -> ((Raft<?, ?, ?>) member).advice(),

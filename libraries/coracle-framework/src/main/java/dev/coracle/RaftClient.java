@@ -68,10 +68,6 @@ import org.jspecify.annotations.Nullable;
  * @param <R> the type of the results
  */
 public final class RaftClient<C, R extends @Nullable Object> implements Proposer<C, R>, AutoCloseable {
-    static {
-        ClientEnvironment.setAccessor(client -> ((RaftClient<?, ?>) client).commands.environment());
-    }
-
     /** A builder for a {@link RaftClient}. Only the addresses are required. */
     public static final class Builder<C, R extends @Nullable Object> {
         private final Codec<C> commands;
@@ -166,13 +162,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
             return this;
         }
 
-        /**
-         * Returns the configured request timeout, so that a module such as the store can compute its own deadlines. For
-         * Coracle's own modules; applications do not need this method.
-         *
-         * @hidden
-         */
-        public Duration requestTimeout() {
+        Duration requestTimeout() {
             return requestTimeout;
         }
 
@@ -210,14 +200,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
             return this;
         }
 
-        /**
-         * Returns the configured request observer, if any. A module such as the key-value store calls the observer
-         * itself, so that an operation is reported once even if it takes several requests. For Coracle's own modules;
-         * applications do not need this method.
-         *
-         * @hidden
-         */
-        public Optional<RequestObserver> requestObserver() {
+        Optional<RequestObserver> requestObserver() {
             return Optional.ofNullable(requestObserver);
         }
 
@@ -292,12 +275,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
             return open(World.real());
         }
 
-        /**
-         * Creates the client in the given runtime environment, such as a simulation.
-         *
-         * @throws IllegalArgumentException if no address was set
-         */
-        public RaftClient<C, R> open(World world) {
+        RaftClient<C, R> open(World world) {
             require(!addresses.isEmpty(), "addresses", "none", "must be given: set the address of at least one member");
             if (kind.equals(ClusterKind.STORE)) {
                 UnusedSettingsDetector.log(storeOverrides.warnings());
@@ -471,17 +449,11 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         return commands.query(question, consistency, timeout, true);
     }
 
-    /**
-     * Sends a request to the leader's {@link DecidingStateMachine}, which executes the request and replicates only the
-     * resulting changes. For Coracle's own modules; applications do not need this method.
-     *
-     * @param timeout the maximum time to wait, greater than 0, or null for the default request timeout
-     * @param reader converts the state machine's response to the value of the returned future, or throws a
-     *     {@link RaftException} to fail the call. It must not block
-     * @return a future that completes with the value that {@code reader} returns
-     * @hidden
-     */
-    public <T extends @Nullable Object> CompletableFuture<T> call(
+    ClientEnvironment environment() {
+        return commands.environment();
+    }
+
+    <T extends @Nullable Object> CompletableFuture<T> call(
             C request, DecidingStateMachine.Mode mode, @Nullable Duration timeout, Function<R, T> reader) {
         return commands.call(request, mode, timeout == null ? commands.timeout() : timeout, reader);
     }

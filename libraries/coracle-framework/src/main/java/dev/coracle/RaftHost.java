@@ -167,15 +167,7 @@ public final class RaftHost implements AutoCloseable {
                 : Optional.empty();
     }
 
-    /**
-     * Returns the {@link GroupService} that runs with this host's replica of a group. The result is empty if the
-     * replica is not running, or if its type was not created by {@link GroupType#ofService}. For Coracle's own modules;
-     * applications do not need this method.
-     *
-     * @throws IllegalArgumentException if this host has not declared the group with this type
-     * @hidden
-     */
-    public <C, R extends @Nullable Object, S extends StateMachine<C, R>> Optional<GroupService<C, R, S>> service(
+    <C, R extends @Nullable Object, S extends StateMachine<C, R>> Optional<GroupService<C, R, S>> service(
             String name, GroupType<C, R, S> type) {
         return replica(name, type).map(replica -> serviceOf(replica.engine()));
     }
@@ -431,14 +423,7 @@ public final class RaftHost implements AutoCloseable {
         return root.lowestApplicationVersion();
     }
 
-    /**
-     * Returns the configured {@link RaftHostBuilder#requestObserver}, if any. A module such as the key-value store
-     * calls the observer itself, so that an operation is reported once even if it takes several requests. For Coracle's
-     * own modules; applications do not need this method.
-     *
-     * @hidden
-     */
-    public Optional<RequestObserver> requestObserver() {
+    Optional<RequestObserver> requestObserver() {
         return Optional.ofNullable(host.root().settings().requestObserver);
     }
 

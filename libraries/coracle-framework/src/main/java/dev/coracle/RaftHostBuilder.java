@@ -145,13 +145,7 @@ public final class RaftHostBuilder {
         return this;
     }
 
-    /**
-     * Sets a data directory that the caller deletes when the host stops. For Coracle's own modules; applications do not
-     * need this method.
-     *
-     * @hidden
-     */
-    public RaftHostBuilder temporaryDirectory(Path value) {
+    RaftHostBuilder temporaryDirectory(Path value) {
         settings.hasTemporaryDirectory = true;
         return dataDirectory(value);
     }
@@ -387,14 +381,7 @@ public final class RaftHostBuilder {
         return this;
     }
 
-    /**
-     * Returns the attachment of the given class, creating it with the factory on the first call. An attachment is a
-     * shared object that the host's state machines can look up by its class. For Coracle's own modules; applications do
-     * not need this method.
-     *
-     * @hidden
-     */
-    public <T> T attachment(Class<T> type, Supplier<T> factory) {
+    <T> T attachment(Class<T> type, Supplier<T> factory) {
         Map<Class<?>, Object> all = new HashMap<>(settings.attachments);
         Object attachment = all.computeIfAbsent(type, absent -> factory.get());
         settings.attachments = Map.copyOf(all);
@@ -532,8 +519,7 @@ public final class RaftHostBuilder {
         return start(World.real());
     }
 
-    /** Starts the host like {@link #start()}, but in the given runtime environment, such as a simulation. */
-    public RaftHost start(World world) throws StartException, StorageException {
+    RaftHost start(World world) throws StartException, StorageException {
         MemberConfiguration<GroupCatalogueCommand, String, GroupCatalogue> checked = settings.copy();
         checked.setMachine(new GroupCatalogue());
         checked.application = new ApplicationState(checked.applicationRunning);

@@ -158,11 +158,7 @@ public final class StoppedHost implements AutoCloseable {
         return open(dataDirectory, World.real());
     }
 
-    /**
-     * Opens a stopped host's data directory like {@link #open(Path)}, but in the given runtime environment, such as a
-     * simulation.
-     */
-    public static StoppedHost open(Path path, World world) throws StartException, StorageException {
+    static StoppedHost open(Path path, World world) throws StartException, StorageException {
         ClusterIdentityFile file = ClusterIdentityFile.read(world.disk(), path);
         if (file == null) {
             throw new StartException(
@@ -212,11 +208,7 @@ public final class StoppedHost implements AutoCloseable {
         restore(dataDirectory, World.real(), sources);
     }
 
-    /**
-     * Creates a new cluster from backups like {@link #restore(Path, Source...)}, but in the given runtime environment,
-     * such as a simulation.
-     */
-    public static void restore(Path path, World world, Source... sources)
+    static void restore(Path path, World world, Source... sources)
             throws StartException, IOException, StorageException {
         restore(path, StoreRevisions.LARGE, world, sources);
     }
@@ -230,11 +222,7 @@ public final class StoppedHost implements AutoCloseable {
         restore(dataDirectory, revisions, World.real(), sources);
     }
 
-    /**
-     * Creates a new cluster from backups like {@link #restore(Path, Source...)}, but in the given runtime environment.
-     * The given policy determines the next revision number of a restored key-value store.
-     */
-    public static void restore(Path path, StoreRevisions revisions, World world, Source... sources)
+    static void restore(Path path, StoreRevisions revisions, World world, Source... sources)
             throws StartException, IOException, StorageException {
         HostBackupRestorer restore = new HostBackupRestorer(world, revisions);
         for (Source source : sources) {

@@ -145,13 +145,7 @@ public final class StoppedMember implements AutoCloseable {
         return open(dataDirectory, logStore, World.real());
     }
 
-    /**
-     * Opens a stopped member's data directory like {@link #open(Path)}, but in the given runtime environment, such as a
-     * simulation.
-     *
-     * @param logStore the member's custom log storage, or null for the default
-     */
-    public static StoppedMember open(Path path, @Nullable LogStoreFactory logStore, World world)
+    static StoppedMember open(Path path, @Nullable LogStoreFactory logStore, World world)
             throws StartException, StorageException {
         Disk disk = world.disk();
         if (ClusterIdentityFile.read(disk, path) == null) {
@@ -216,25 +210,12 @@ public final class StoppedMember implements AutoCloseable {
         restore(backup, dataDirectory, logStore, World.real());
     }
 
-    /**
-     * Restores a backup into an empty directory like {@link #restore(InputStream, Path)}, but in the given runtime
-     * environment, such as a simulation.
-     *
-     * @param logStore the member's custom log storage, or null for the default
-     */
-    public static void restore(InputStream backup, Path path, @Nullable LogStoreFactory logStore, World world)
+    static void restore(InputStream backup, Path path, @Nullable LogStoreFactory logStore, World world)
             throws StartException, IOException, StorageException {
         restore(backup, path, StoreRevisions.LARGE, logStore, world);
     }
 
-    /**
-     * Restores a backup into an empty directory like {@link #restore(InputStream, Path)}, with all options.
-     *
-     * @param revisions determines the next revision number if the backup is of a key-value store
-     * @param logStore the member's custom log storage, or null for the default
-     * @param world the runtime environment, such as a simulation
-     */
-    public static void restore(
+    static void restore(
             InputStream backup, Path path, StoreRevisions revisions, @Nullable LogStoreFactory logStore, World world)
             throws StartException, IOException, StorageException {
         GroupBackupFormat.Reader reader = new GroupBackupFormat.Reader(backup);

@@ -1,9 +1,7 @@
 package dev.coracle;
 
-import dev.coracle.internal.extension.WarningSource;
-
 /**
- * A state machine's usage of a limited resource, in bytes, as reported by {@link WarningSource#usage}.
+ * A state machine's usage of a limited resource, in bytes, as shown in {@link MemberReport#usage}.
  *
  * @param name a short name of the resource, for operators
  */

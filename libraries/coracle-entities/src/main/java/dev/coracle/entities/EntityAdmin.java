@@ -42,7 +42,7 @@ public interface EntityAdmin {
      */
     static EntityAdmin ofCopy(HostClient client, String type, String group) {
         return new EntityAdminClient(
-                EntityShardRouter.toOne(client.client(group, ShardGroupTypeFactory.ofClient(type))::call));
+                EntityShardRouter.toCopy(client.client(group, ShardGroupTypeFactory.ofClient(type))));
     }
 
     /**

@@ -2,6 +2,7 @@ package dev.coracle.entities;
 
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
+import dev.coracle.internal.access.FrameworkAccess;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -46,7 +47,8 @@ public final class EntityHost {
 
     /** Returns the registry of the host that the given builder starts. All entity types on that host share the registry. */
     public static EntityHost of(RaftHostBuilder host) {
-        return new EntityHost(host.attachment(ServiceAndTaskHandlerRegistry.class, ServiceAndTaskHandlerRegistry::new));
+        return new EntityHost(FrameworkAccess.get()
+                .attachment(host, ServiceAndTaskHandlerRegistry.class, ServiceAndTaskHandlerRegistry::new));
     }
 
     /**

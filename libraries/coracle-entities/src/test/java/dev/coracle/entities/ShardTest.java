@@ -36,6 +36,7 @@ import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.internal.shard.ShardAccess;
 import dev.coracle.entities.internal.shard.UntaggedValues;
 import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.records.GenericTypeValueCodec;
 import dev.coracle.testsupport.Mutations;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -297,8 +298,8 @@ class ShardTest {
         ShardResponse found = shard.query(withSchema(new ShardRequest.Find("ann", 0, 0)));
         assertThat(found.value()).isEqualTo(later);
         assertThat(EntitySchema.of(TYPE).states().read(later, found)).isEqualTo(new Account(5));
-        var newer = Codec.ofType(Later[].class);
-        assertThat(Codec.ofType(Account[].class)
+        var newer = new GenericTypeValueCodec(Later[].class);
+        assertThat(new GenericTypeValueCodec(Account[].class)
                         .decodeResult(newer.encode(new Later[] {new Later(1, "a"), new Later(2, "b")}), newer.shape()))
                 .isEqualTo(new Account[] {new Account(1), new Account(2)});
     }

@@ -8,9 +8,11 @@ import dev.coracle.RaftException;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.StoppedHost;
+import dev.coracle.StoreRevisions;
 import dev.coracle.effects.Topic;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.testkit.internal.world.SimProcess;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
@@ -112,10 +114,10 @@ class SlowResponsesTest {
     }
 
     private HostClient clientOf(int host) {
-        return HostClient.builder()
-                .addresses(world.address(host))
-                .requestTimeout(Duration.ofSeconds(5))
-                .open(world.bootClient().world());
+        return FrameworkAccess.get()
+                .open(
+                        HostClient.builder().addresses(world.address(host)).requestTimeout(Duration.ofSeconds(5)),
+                        world.bootClient().world());
     }
 
     /** Starts a host whose publisher hangs. */
@@ -132,9 +134,10 @@ class SlowResponsesTest {
         process.start(() -> {
             try {
                 if (backup != null) {
-                    StoppedHost.restore(MemberFilePaths.DIRECTORY, process.world(), backup);
+                    FrameworkAccess.get()
+                            .restoreHost(MemberFilePaths.DIRECTORY, StoreRevisions.LARGE, process.world(), backup);
                 }
-                hosts.add(settings.apply(builder).start(process.world()));
+                hosts.add(FrameworkAccess.get().start(settings.apply(builder), process.world()));
             } catch (Exception e) {
                 throw new AssertionError("host " + host + " did not start", e);
             }

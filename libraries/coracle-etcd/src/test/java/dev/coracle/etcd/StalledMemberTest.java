@@ -8,6 +8,7 @@ import dev.coracle.node.DiskFile;
 import dev.coracle.store.Hold;
 import dev.coracle.store.Op;
 import dev.coracle.store.Store;
+import dev.coracle.store.internal.access.StoreAccess;
 import dev.coracle.testsupport.Await;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -52,8 +53,7 @@ class StalledMemberTest {
                 real.threads(),
                 real.networks());
         try (Store leader = Members.found();
-                Store stalled = Store.builder()
-                        .world(world)
+                Store stalled = StoreAccess.inWorld(Store.builder(), world)
                         .requestTimeout(Members.PATIENT)
                         .start(member -> member.raftAddress("127.0.0.1:0")
                                 .dataDirectory(folder)

@@ -9,6 +9,7 @@ import dev.coracle.RequestObserver;
 import dev.coracle.Shards;
 import dev.coracle.StartException;
 import dev.coracle.StateMachine;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.StorageObserver;
 import java.io.IOException;
@@ -122,7 +123,8 @@ public class RaftHostAutoConfiguration {
         Path directory = Files.createTempDirectory("coracle-host-");
         Runnable delete = () -> FileSystemUtils.deleteRecursively(directory.toFile());
         try {
-            RaftHost host = builder.temporaryDirectory(directory).start();
+            RaftHost host =
+                    FrameworkAccess.get().temporaryDirectory(builder, directory).start();
             var unused = host.stopped().thenRun(delete);
             return host;
         } catch (StartException | StorageException | RuntimeException e) {

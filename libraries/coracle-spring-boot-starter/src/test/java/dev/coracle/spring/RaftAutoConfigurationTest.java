@@ -207,7 +207,6 @@ class RaftAutoConfigurationTest {
                 "snapshotFormatter",
                 "commandCheck",
                 "commandVersion",
-                "commandLevel",
                 "addsNoEffects",
                 "stateCodec",
                 "callbackExecutor",

@@ -9,8 +9,10 @@ import dev.coracle.RaftClient;
 import dev.coracle.RaftHost;
 import dev.coracle.RequestObserver;
 import dev.coracle.StartException;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.StorageException;
+import dev.coracle.store.internal.access.StoreAccess;
 import dev.coracle.store.internal.client.RemoteStoreConnection;
 import dev.coracle.store.internal.client.StoreCallTrace;
 import dev.coracle.store.internal.client.StoreConnection;
@@ -70,6 +72,10 @@ public interface Store extends AutoCloseable {
      * client are passed to {@link #start} or {@link #connect}.
      */
     final class Builder {
+        static {
+            StoreAccess.install((builder, world) -> builder.world = world);
+        }
+
         private Duration leaseTtl = Duration.ofSeconds(10);
         private Duration requestTimeout = Duration.ofSeconds(5);
         private @Nullable String processName;
@@ -97,8 +103,8 @@ public interface Store extends AutoCloseable {
 
         /**
          * Sets the name under which {@link Store#locks} shows this process as a holder or waiter, such as its pod name.
-         * Must have 1 to 200 characters. The default is the host name and process ID, or {@code "unnamed"} in a custom
-         * {@link #world}.
+         * Must have 1 to 200 characters. The default is the host name and process ID, or {@code "unnamed"} in a
+         * simulation.
          */
         public Builder processName(String value) {
             LockAndMapKeyNaming.utf8("processName", value);
@@ -107,17 +113,6 @@ public interface Store extends AutoCloseable {
                         "processName: " + value.length() + " characters, must be from 1 to 200");
             }
             processName = value;
-            return this;
-        }
-
-        /**
-         * Sets the runtime environment of the store, such as a simulation. For Coracle's own modules; applications do
-         * not need this method.
-         *
-         * @hidden
-         */
-        public Builder world(World value) {
-            world = Objects.requireNonNull(value, "world");
             return this;
         }
 
@@ -143,13 +138,14 @@ public interface Store extends AutoCloseable {
                     Raft.builder(machine, Wire.REQUESTS, Wire.REPLIES).requestTimeout(requestTimeout);
             member.accept(builder);
             machine.configure(builder);
-            RequestObserver observer = builder.requestObserver().orElse(null);
+            RequestObserver observer =
+                    FrameworkAccess.get().requestObserver(builder).orElse(null);
             if (observer != null) {
                 builder.requestObserver(StoreCallTrace.REQUESTS);
             }
             World own = RunningStoreMember.reserved(actual);
             return open(
-                    new RunningStoreMember(builder.start(own), machine, own),
+                    new RunningStoreMember(FrameworkAccess.get().start(builder, own), machine, own),
                     observer,
                     actual,
                     () -> CompletableFuture.completedFuture(true));
@@ -168,7 +164,7 @@ public interface Store extends AutoCloseable {
         public Store on(RaftHost host) {
             return open(
                     new HostToStoreGroupConnection(host),
-                    host.requestObserver().orElse(null),
+                    FrameworkAccess.get().requestObserver(host).orElse(null),
                     world == null ? World.real() : world,
                     () -> CompletableFuture.completedFuture(true));
         }
@@ -184,16 +180,18 @@ public interface Store extends AutoCloseable {
             RaftClient.Builder<Request, StoreResponse> builder =
                     RaftClient.builder(Wire.REQUESTS, Wire.REPLIES).requestTimeout(requestTimeout);
             client.accept(builder);
-            if (!builder.requestTimeout().equals(requestTimeout)) {
+            if (!FrameworkAccess.get().requestTimeout(builder).equals(requestTimeout)) {
                 LoggerFactory.getLogger(Store.class)
                         .warn("requestTimeout has no effect on the store's calls: set it on Store.builder()");
             }
-            RequestObserver observer = builder.requestObserver().orElse(null);
+            RequestObserver observer =
+                    FrameworkAccess.get().requestObserver(builder).orElse(null);
             if (observer != null) {
                 builder.requestObserver(StoreCallTrace.REQUESTS);
             }
             builder.kind(ClusterKind.STORE).maxEntryBytes(Wire.MAX_ENTRY_BYTES).callbackExecutor(Runnable::run);
-            RaftClient<Request, StoreResponse> opened = builder.open(RunningStoreMember.reserved(actual));
+            RaftClient<Request, StoreResponse> opened =
+                    FrameworkAccess.get().open(builder, RunningStoreMember.reserved(actual));
             return open(new RemoteStoreConnection(opened), observer, actual, opened::checkAdministrator);
         }
 

@@ -8,6 +8,7 @@ import dev.coracle.MemberReport;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.internal.world.World;
+import dev.coracle.store.internal.access.StoreAccess;
 import dev.coracle.testsupport.Await;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -42,9 +43,9 @@ class HeapsOfMembersTest {
     private Store start(String name, Heap heap, Consumer<RaftBuilder<?, ?, ?>> settings) throws Exception {
         World real = World.real();
         World.Threads threads = withHeap(real.threads(), heap);
-        Store store = Store.builder()
-                .requestTimeout(Duration.ofSeconds(60))
-                .world(new World(real.clock(), real.disk(), real.random(), threads, real.networks()))
+        Store store = StoreAccess.inWorld(
+                        Store.builder().requestTimeout(Duration.ofSeconds(60)),
+                        new World(real.clock(), real.disk(), real.random(), threads, real.networks()))
                 .start(member ->
                         settings.accept(member.raftAddress("127.0.0.1:0").dataDirectory(root.resolve(name))));
         stores.add(store);

@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.coracle.Codec;
-import dev.coracle.StoppedMember;
+import dev.coracle.StoreRevisions;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.world.World;
 import dev.coracle.testsupport.Await;
 import java.io.ByteArrayInputStream;
@@ -484,7 +485,13 @@ class StoreTest {
             }
         }
         Path directory = folder.resolve("restored");
-        StoppedMember.restore(new ByteArrayInputStream(backup.toByteArray()), directory, null, World.real());
+        FrameworkAccess.get()
+                .restoreMember(
+                        new ByteArrayInputStream(backup.toByteArray()),
+                        directory,
+                        StoreRevisions.LARGE,
+                        null,
+                        World.real());
 
         try (Store restored =
                         patient().start(only -> only.raftAddress("127.0.0.1:0").dataDirectory(directory));

@@ -11,6 +11,7 @@ import dev.coracle.RaftBuilder;
 import dev.coracle.RaftClient;
 import dev.coracle.RaftException;
 import dev.coracle.StateMachine;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.store.internal.member.StoreStateMachine;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.wire.Wire;
@@ -68,7 +69,7 @@ class UnknownFieldsTest {
     private Store start(int level) throws Exception {
         return Store.builder()
                 .requestTimeout(PATIENT)
-                .start(member -> configure(member).commandLevel(command -> level));
+                .start(member -> FrameworkAccess.get().commandLevel(configure(member), command -> level));
     }
 
     private void logNewerAdd() throws Exception {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.RaftException;
 import dev.coracle.internal.world.World;
+import dev.coracle.store.internal.access.StoreAccess;
 import dev.coracle.store.internal.client.LongPollKind;
 import dev.coracle.store.internal.facade.DefaultStore;
 import dev.coracle.store.internal.member.RunningStoreMember;
@@ -65,10 +66,9 @@ class WaitingTest {
     @BeforeEach
     void start() throws Exception {
         World real = World.real();
-        Store.Builder builder = Store.builder()
-                .requestTimeout(PATIENT)
-                .leaseTtl(PATIENT)
-                .world(new World(this::nanoTime, real.disk(), real.random(), real.threads(), real.networks()));
+        Store.Builder builder = StoreAccess.inWorld(
+                Store.builder().requestTimeout(PATIENT).leaseTtl(PATIENT),
+                new World(this::nanoTime, real.disk(), real.random(), real.threads(), real.networks()));
         member = builder.start(first -> first.raftAddress("127.0.0.1:0").inMemory());
         client = builder.connect(
                 connection -> connection.addresses(member.member().orElseThrow().raftAddress()));

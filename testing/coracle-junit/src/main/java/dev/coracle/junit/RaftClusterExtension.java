@@ -7,6 +7,7 @@ import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.RaftException;
 import dev.coracle.StateMachine;
+import dev.coracle.internal.access.FrameworkAccess;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -290,7 +291,7 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
         }
         mode.accept(builder);
         settings.accept(builder);
-        Raft<C, R, S> started = builder.start(calendar.newWorld());
+        Raft<C, R, S> started = FrameworkAccess.get().start(builder, calendar.newWorld());
         members.add(started);
         if (keepsFiles) {
             kept.put(started.id(), new MemberFiles(data, state, machine));

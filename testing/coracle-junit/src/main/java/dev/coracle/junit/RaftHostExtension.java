@@ -9,6 +9,7 @@ import dev.coracle.RaftException;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.StateMachine;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.node.text.Phrase;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -245,7 +246,7 @@ public final class RaftHostExtension
                 .requestTimeout(RaftClusterExtension.REQUEST_TIMEOUT);
         mode.accept(builder);
         settings.accept(builder, Files.createDirectories(Path.of(directory + "-state")));
-        RaftHost started = builder.start(calendar.newWorld());
+        RaftHost started = FrameworkAccess.get().start(builder, calendar.newWorld());
         hosts.add(started);
         directories.put(started.id(), directory);
         return started;

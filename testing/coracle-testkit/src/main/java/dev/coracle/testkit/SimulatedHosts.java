@@ -6,6 +6,7 @@ import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.sim.SimDisk;
 import dev.coracle.store.Store;
+import dev.coracle.store.internal.access.StoreAccess;
 import dev.coracle.store.internal.member.HostedStoreService;
 import dev.coracle.store.internal.wire.Wire;
 import dev.coracle.testkit.internal.cluster.MultiGroupCluster;
@@ -86,7 +87,8 @@ public final class SimulatedHosts implements AutoCloseable {
         if (started == null) {
             throw new IllegalStateException("host: " + host + " must have finished starting" + cluster);
         }
-        return Store.builder().world(processes.process(host).world()).on(started);
+        return StoreAccess.inWorld(Store.builder(), processes.process(host).world())
+                .on(started);
     }
 
     private <C, R extends @Nullable Object> SimulatedHosts declare(

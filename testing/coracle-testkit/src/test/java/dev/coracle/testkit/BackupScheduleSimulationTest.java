@@ -16,6 +16,8 @@ import dev.coracle.RaftHostBuilder;
 import dev.coracle.StateMachine;
 import dev.coracle.StoppedHost;
 import dev.coracle.StoppedMember;
+import dev.coracle.StoreRevisions;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.world.World;
 import dev.coracle.testkit.internal.world.SimProcess;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
@@ -113,9 +115,10 @@ class BackupScheduleSimulationTest {
             startAll();
             awaitBackup();
             failingAddress = world.address(leader());
-            var unused = HostClient.builder()
-                    .addresses(world.addresses())
-                    .open(world.bootClient().world())
+            var unused = FrameworkAccess.get()
+                    .open(
+                            HostClient.builder().addresses(world.addresses()),
+                            world.bootClient().world())
                     .client("echo/0", GroupType.of("echo", Echo::new, Codec.int64(), Codec.int64()))
                     .propose(1L);
             checkSchedule();
@@ -253,9 +256,10 @@ class BackupScheduleSimulationTest {
     }
 
     private void connect() {
-        client = ClusterClient.builder()
-                .addresses(world.addresses())
-                .open(world.bootClient().world());
+        client = FrameworkAccess.get()
+                .open(
+                        ClusterClient.builder().addresses(world.addresses()),
+                        world.bootClient().world());
     }
 
     private void start(int host, byte[] rehearsedBackup) {
@@ -279,38 +283,47 @@ class BackupScheduleSimulationTest {
         boolean isNew = !process.disk().exists(DATA.resolve("cluster"));
         if (kind == Kind.MEMBERS) {
             RaftBuilder<?, ?, ?> builder = Raft.builder(new Echo(address), Codec.int64(), Codec.int64());
-            (isNew ? builder.members(members) : builder)
-                    .raftAddress(address)
-                    .dataDirectory(DATA)
-                    .segmentBytes(1 << 16)
-                    .backupEvery(INTERVAL)
-                    .backupKeep(CheckedBackupStorage.KEEP)
-                    .backupTarget(target)
-                    .start(process);
+            FrameworkAccess.get()
+                    .start(
+                            (isNew ? builder.members(members) : builder)
+                                    .raftAddress(address)
+                                    .dataDirectory(DATA)
+                                    .segmentBytes(1 << 16)
+                                    .backupEvery(INTERVAL)
+                                    .backupKeep(CheckedBackupStorage.KEEP)
+                                    .backupTarget(target),
+                            process);
         } else {
             GroupType<Long, Long, Echo> type =
                     GroupType.of("echo", name -> new Echo(address), Codec.int64(), Codec.int64());
             RaftHostBuilder builder =
                     RaftHost.builder().shards("echo", kind == Kind.HOSTS ? type : type.replicas(3), 2);
-            (isNew ? builder.members(members) : builder)
-                    .raftAddress(address)
-                    .dataDirectory(DATA)
-                    .segmentBytes(1 << 16)
-                    .backupEvery(INTERVAL)
-                    .backupKeep(CheckedBackupStorage.KEEP)
-                    .backupTarget(target)
-                    .start(process);
+            FrameworkAccess.get()
+                    .start(
+                            (isNew ? builder.members(members) : builder)
+                                    .raftAddress(address)
+                                    .dataDirectory(DATA)
+                                    .segmentBytes(1 << 16)
+                                    .backupEvery(INTERVAL)
+                                    .backupKeep(CheckedBackupStorage.KEEP)
+                                    .backupTarget(target),
+                            process);
         }
     }
 
     private void restore(InputStream backup, World process) throws Exception {
         if (kind == Kind.MEMBERS) {
-            StoppedMember.restore(backup, DATA, null, process);
-            try (StoppedMember member = StoppedMember.open(DATA, null, process)) {
+            FrameworkAccess.get().restoreMember(backup, DATA, StoreRevisions.LARGE, null, process);
+            try (StoppedMember member = FrameworkAccess.get().openMember(DATA, null, process)) {
                 member.beginRehearsal();
             }
         } else {
-            StoppedHost.restore(DATA, process, StoppedHost.Source.host(backup).rehearsal());
+            FrameworkAccess.get()
+                    .restoreHost(
+                            DATA,
+                            StoreRevisions.LARGE,
+                            process,
+                            StoppedHost.Source.host(backup).rehearsal());
         }
     }
 }

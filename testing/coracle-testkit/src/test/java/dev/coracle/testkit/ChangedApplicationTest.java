@@ -15,10 +15,12 @@ import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.StoppedHost;
 import dev.coracle.StoppedMember;
+import dev.coracle.StoreRevisions;
 import dev.coracle.effects.ActiveStateMachine;
 import dev.coracle.effects.Effects;
 import dev.coracle.effects.Publisher;
 import dev.coracle.effects.Topic;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
@@ -153,7 +155,7 @@ class ChangedApplicationTest {
                     .raftAddress(machines.address(machine))
                     .dataDirectory(DATA)
                     .segmentBytes(1 << 18);
-            return (machine == 0 ? builder : builder.join(machines.address(0))).start(world);
+            return FrameworkAccess.get().start((machine == 0 ? builder : builder.join(machines.address(0))), world);
         });
     }
 
@@ -164,17 +166,19 @@ class ChangedApplicationTest {
     private RaftHost host(int machine, int events, UnaryOperator<RaftHostBuilder> mode) {
         return machines.boot(
                 machine,
-                world -> mode.apply(RaftHost.builder()
-                                .raftAddress(machines.address(machine))
-                                .dataDirectory(DATA)
-                                .segmentBytes(1 << 18)
-                                .applicationVersion(applicationVersion)
-                                .publisher(
-                                        PAID,
-                                        Publisher.blocking(
-                                                batch -> batch.forEach(event -> published.add(event.value()))))
-                                .group("buyer", type(events, world).replicas(3)))
-                        .start(world));
+                world -> FrameworkAccess.get()
+                        .start(
+                                mode.apply(RaftHost.builder()
+                                        .raftAddress(machines.address(machine))
+                                        .dataDirectory(DATA)
+                                        .segmentBytes(1 << 18)
+                                        .applicationVersion(applicationVersion)
+                                        .publisher(
+                                                PAID,
+                                                Publisher.blocking(
+                                                        batch -> batch.forEach(event -> published.add(event.value()))))
+                                        .group("buyer", type(events, world).replicas(3))),
+                                world));
     }
 
     private RaftHost founder(int machine, int events) {
@@ -214,13 +218,17 @@ class ChangedApplicationTest {
         List<StoppedHost> hosts = new ArrayList<>();
         IntStream.range(0, count).forEach(machines::kill);
         IntStream.range(0, count)
-                .forEach(machine -> hosts.add(machines.boot(machine, world -> StoppedHost.open(DATA, world))));
+                .forEach(machine -> hosts.add(
+                        machines.boot(machine, world -> FrameworkAccess.get().openHost(DATA, world))));
         machines.run(0, world -> StoppedHost.backup(hosts, group -> true, backup));
     }
 
     private void restoreHost() {
         machines.wipe(0);
-        machines.run(0, world -> StoppedHost.restore(DATA, world, StoppedHost.Source.host(backup())));
+        machines.run(
+                0,
+                world -> FrameworkAccess.get()
+                        .restoreHost(DATA, StoreRevisions.LARGE, world, StoppedHost.Source.host(backup())));
         machines.crash(0);
     }
 
@@ -229,11 +237,12 @@ class ChangedApplicationTest {
     void aChangedMemberIsRefused(boolean restores, boolean isOnDisk) {
         onDisk = isOnDisk;
         machines.await(member(PREVIOUS).propose(5L));
-        StoppedMember stopped = machines.boot(0, world -> StoppedMember.open(DATA, null, world));
+        StoppedMember stopped = machines.boot(0, world -> FrameworkAccess.get().openMember(DATA, null, world));
         if (restores) {
             machines.run(0, world -> stopped.backup(backup));
             machines.wipe(0);
-            machines.run(0, world -> StoppedMember.restore(backup(), DATA, null, world));
+            machines.run(
+                    0, world -> FrameworkAccess.get().restoreMember(backup(), DATA, StoreRevisions.LARGE, null, world));
             machines.crash(0);
         } else {
             machines.run(0, world -> stopped.beginNewCluster());

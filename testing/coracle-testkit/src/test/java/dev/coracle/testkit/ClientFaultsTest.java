@@ -8,6 +8,7 @@ import dev.coracle.Codec;
 import dev.coracle.Member;
 import dev.coracle.RaftClient;
 import dev.coracle.StateMachine;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.world.Caller;
 import dev.coracle.internal.world.Network;
 import dev.coracle.internal.world.World;
@@ -98,13 +99,14 @@ class ClientFaultsTest {
     }
 
     private RaftClient<String, String> client(int firstHost) {
-        return RaftClient.builder(Codec.utf8(), Codec.utf8())
-                .addresses(addressesFrom(firstHost))
-                .open(clientWorld());
+        return FrameworkAccess.get()
+                .open(
+                        RaftClient.builder(Codec.utf8(), Codec.utf8()).addresses(addressesFrom(firstHost)),
+                        clientWorld());
     }
 
     private ClusterClient operator(int firstHost) {
-        return ClusterClient.builder().addresses(addressesFrom(firstHost)).open(clientWorld());
+        return FrameworkAccess.get().open(ClusterClient.builder().addresses(addressesFrom(firstHost)), clientWorld());
     }
 
     private Member member(int host) {
@@ -185,9 +187,10 @@ class ClientFaultsTest {
         int places = 8;
         World world = clientWorld();
         LimitedCaller limited = new LimitedCaller(world.networks().caller(null), new Semaphore(places));
-        RaftClient<String, String> client = RaftClient.builder(Codec.utf8(), Codec.utf8())
-                .addresses(addressesFrom(leader))
-                .open(new World(world.clock(), world.disk(), world.random(), world.threads(), limited));
+        RaftClient<String, String> client = FrameworkAccess.get()
+                .open(
+                        RaftClient.builder(Codec.utf8(), Codec.utf8()).addresses(addressesFrom(leader)),
+                        new World(world.clock(), world.disk(), world.random(), world.threads(), limited));
         client.propose("one").join();
         cluster.pause(leader, LONG);
         List<CompletableFuture<String>> repeated = Stream.generate(() -> client.propose("two", SECOND.multipliedBy(2))

@@ -8,6 +8,8 @@ import dev.coracle.RaftHost;
 import dev.coracle.StateMachine;
 import dev.coracle.StoppedHost;
 import dev.coracle.StoppedHost.Source;
+import dev.coracle.StoreRevisions;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.StorageException;
 import dev.coracle.sim.SimDisk;
@@ -61,7 +63,12 @@ class HostRestoreCrashTest {
             World world = new World(real.clock(), sim.process(), new Random(at), real.threads(), real.networks());
             sim.setFault(SimDisk.dyingAt(at));
             try {
-                StoppedHost.restore(DATA, world, Source.host(new ByteArrayInputStream(backup.toByteArray())));
+                FrameworkAccess.get()
+                        .restoreHost(
+                                DATA,
+                                StoreRevisions.LARGE,
+                                world,
+                                Source.host(new ByteArrayInputStream(backup.toByteArray())));
                 completed = true;
             } catch (IOException | StorageException e) {
                 assertThat(e).hasStackTraceContaining("the power is off");
@@ -70,9 +77,14 @@ class HostRestoreCrashTest {
             sim.clearFault();
             if (!world.disk().exists(DATA.resolve("cluster"))) {
                 assertThat(completed).isFalse();
-                StoppedHost.restore(DATA, world, Source.host(new ByteArrayInputStream(backup.toByteArray())));
+                FrameworkAccess.get()
+                        .restoreHost(
+                                DATA,
+                                StoreRevisions.LARGE,
+                                world,
+                                Source.host(new ByteArrayInputStream(backup.toByteArray())));
             }
-            try (StoppedHost restored = StoppedHost.open(DATA, world)) {
+            try (StoppedHost restored = FrameworkAccess.get().openHost(DATA, world)) {
                 ByteArrayOutputStream again = new ByteArrayOutputStream();
                 restored.backup(again);
                 assertThat(restored.groups())

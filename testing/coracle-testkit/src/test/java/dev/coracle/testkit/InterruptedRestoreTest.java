@@ -7,6 +7,8 @@ import dev.coracle.Codec;
 import dev.coracle.LogStoreFactory;
 import dev.coracle.StateMachine;
 import dev.coracle.StoppedMember;
+import dev.coracle.StoreRevisions;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.world.World;
 import dev.coracle.sim.SimDisk;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
@@ -92,12 +94,13 @@ class InterruptedRestoreTest {
 
     private static StoppedMember open(SimDisk disk, long millis) throws Exception {
         World world = world(disk, millis);
-        return StoppedMember.open(DATA, smallLog(world), world);
+        return FrameworkAccess.get().openMember(DATA, smallLog(world), world);
     }
 
     private static void restore(SimDisk disk) throws Exception {
         World world = world(disk, NOW_MILLIS);
-        StoppedMember.restore(new ByteArrayInputStream(backup), DATA, smallLog(world), world);
+        FrameworkAccess.get()
+                .restoreMember(new ByteArrayInputStream(backup), DATA, StoreRevisions.LARGE, smallLog(world), world);
     }
 
     private static long recover(SimDisk disk, long millis) throws Exception {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.Member;
 import dev.coracle.Raft;
 import dev.coracle.store.Store;
+import dev.coracle.store.internal.access.StoreAccess;
 import dev.coracle.testkit.internal.world.SimProcess;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.nio.file.Path;
@@ -34,7 +35,8 @@ class LostStoreMemberTest {
         IntStream.range(0, 4).forEach(host -> world.addHost());
         IntStream.range(0, 3).forEach(this::start);
         assertVotersBecome(0, 1, 2);
-        Store client = Store.builder().world(world.bootClient().world()).connect(to -> to.addresses(world.addresses()));
+        Store client = StoreAccess.inWorld(Store.builder(), world.bootClient().world())
+                .connect(to -> to.addresses(world.addresses()));
         assertThat(client.counter("visits").add(1)).isEqualTo(1);
         long lostId = members.get(0).id();
 
@@ -70,8 +72,7 @@ class LostStoreMemberTest {
         SimProcess process = world.boot(world.host(host));
         process.start(() -> {
             try {
-                Store store = Store.builder()
-                        .world(process.world())
+                Store store = StoreAccess.inWorld(Store.builder(), process.world())
                         .start(member -> member.raftAddress(world.address(host))
                                 .dataDirectory(Path.of("/data"))
                                 .segmentBytes(1 << 16)

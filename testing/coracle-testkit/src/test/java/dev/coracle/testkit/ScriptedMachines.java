@@ -3,6 +3,7 @@ package dev.coracle.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.HostClient;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.world.World;
 import dev.coracle.testkit.internal.world.SimProcess;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
@@ -47,10 +48,8 @@ final class ScriptedMachines implements AutoCloseable {
     /** The client begins at the first machine, and its requests have 30 seconds. */
     <T> T withClient(Step<HostClient, T> step) {
         return call(operator, world -> {
-            try (HostClient client = HostClient.builder()
-                    .addresses(address(0))
-                    .requestTimeout(Duration.ofSeconds(30))
-                    .open(world)) {
+            try (HostClient client = FrameworkAccess.get()
+                    .open(HostClient.builder().addresses(address(0)).requestTimeout(Duration.ofSeconds(30)), world)) {
                 return step.apply(client);
             }
         });

@@ -10,6 +10,7 @@ import dev.coracle.RaftHostBuilder;
 import dev.coracle.ValueStateMachine;
 import dev.coracle.effects.ActiveValueStateMachine;
 import dev.coracle.effects.Topic;
+import dev.coracle.internal.access.FrameworkAccess;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -44,18 +45,21 @@ class SlowPublisherTest {
     private void start(UnaryOperator<RaftHostBuilder> groups) {
         machines.boot(0, world -> {
             var timer = world.threads().worker("receiver");
-            return groups.apply(RaftHost.builder())
-                    .raftAddress(machines.address(0))
-                    .dataDirectory(Path.of("/data"))
-                    .segmentBytes(1 << 18)
-                    .publisher(SECONDS, events -> {
-                        CompletableFuture<Void> stored = new CompletableFuture<>();
-                        timer.schedule(
-                                () -> stored.complete(null),
-                                TimeUnit.SECONDS.toNanos(events.get(0).value()));
-                        return stored;
-                    })
-                    .start(world);
+            return FrameworkAccess.get()
+                    .start(
+                            groups.apply(RaftHost.builder())
+                                    .raftAddress(machines.address(0))
+                                    .dataDirectory(Path.of("/data"))
+                                    .segmentBytes(1 << 18)
+                                    .publisher(SECONDS, events -> {
+                                        CompletableFuture<Void> stored = new CompletableFuture<>();
+                                        timer.schedule(
+                                                () -> stored.complete(null),
+                                                TimeUnit.SECONDS.toNanos(
+                                                        events.get(0).value()));
+                                        return stored;
+                                    }),
+                            world);
         });
     }
 

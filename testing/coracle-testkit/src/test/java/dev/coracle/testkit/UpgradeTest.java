@@ -13,6 +13,8 @@ import dev.coracle.RaftException;
 import dev.coracle.StartException;
 import dev.coracle.StateMachine;
 import dev.coracle.StoppedMember;
+import dev.coracle.StoreRevisions;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.sim.SimDisk;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
 import java.io.ByteArrayInputStream;
@@ -71,9 +73,8 @@ class UpgradeTest {
         cluster = new SimulatedCluster<>(seed, () -> new Echo(installed), Codec.int64(), Codec.int64(), builder -> {
             int version = installed;
             // An older member can decode a newer command, but does not know which version that command needs.
-            return builder.segmentBytes(16_384)
-                    .applicationVersion(version)
-                    .commandLevel(command -> 2)
+            return FrameworkAccess.get()
+                    .commandLevel(builder.segmentBytes(16_384).applicationVersion(version), command -> 2)
                     .commandVersion(command -> command > version ? 0 : command.intValue());
         });
         IntStream.of(versions).forEach(version -> cluster.addHost());
@@ -150,10 +151,12 @@ class UpgradeTest {
     @Test
     void aNewCommandDoesNotReachAnOldLeader() {
         begin(1, 1, 2, 2);
-        RaftClient<Long, Long> client = RaftClient.builder(Codec.int64(), Codec.int64())
-                .addresses(cluster.internals().processes().addresses())
-                .commandVersion(Long::intValue)
-                .open(cluster.internals().processes().bootClient().world());
+        RaftClient<Long, Long> client = FrameworkAccess.get()
+                .open(
+                        RaftClient.builder(Codec.int64(), Codec.int64())
+                                .addresses(cluster.internals().processes().addresses())
+                                .commandVersion(Long::intValue),
+                        cluster.internals().processes().bootClient().world());
         for (Proposer<Long, Long> way : List.<Proposer<Long, Long>>of(
                 member(1), client, member(1).openSession().join())) {
             assertRefused(way.propose(2L), "member 1 has application version 1");
@@ -254,7 +257,7 @@ class UpgradeTest {
         cluster.crash(0);
         ByteArrayOutputStream backup = new ByteArrayOutputStream();
         cluster.internals().maintain(0, world -> {
-            try (StoppedMember stopped = StoppedMember.open(MemberFilePaths.DIRECTORY, null, world)) {
+            try (StoppedMember stopped = FrameworkAccess.get().openMember(MemberFilePaths.DIRECTORY, null, world)) {
                 stopped.backup(backup);
                 stopped.beginNewCluster();
             }
@@ -262,11 +265,13 @@ class UpgradeTest {
         cluster.internals()
                 .maintain(
                         cluster.addHost(),
-                        world -> StoppedMember.restore(
-                                new ByteArrayInputStream(backup.toByteArray()),
-                                MemberFilePaths.DIRECTORY,
-                                null,
-                                world));
+                        world -> FrameworkAccess.get()
+                                .restoreMember(
+                                        new ByteArrayInputStream(backup.toByteArray()),
+                                        MemberFilePaths.DIRECTORY,
+                                        StoreRevisions.LARGE,
+                                        null,
+                                        world));
         assertStartRefused(0);
         assertStartRefused(1);
     }

@@ -153,7 +153,7 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
         return new PackageOrder(
                 root + ".store",
                 List.of("Store$Builder"),
-                List.of("model", "wire", "client", "member", "lock", "facade"),
+                List.of("model", "wire", "client", "member", "lock", "facade", "access"),
                 List.of(root + ".testkit", root + ".scenarios", root + ".etcd", root + ".junit"));
     }
 

@@ -16,6 +16,8 @@ import dev.coracle.StartException;
 import dev.coracle.StopReason;
 import dev.coracle.StoppedHost;
 import dev.coracle.StoppedMember;
+import dev.coracle.StoreRevisions;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.StorageException;
 import dev.coracle.scenarios.registers.RegisterStateMachine;
@@ -93,7 +95,7 @@ class AfterAutomaticRemovalTest {
             } else if (settings.founders.length > 0) {
                 builder.founders(settings.founders);
             }
-            var raft = builder.start(world);
+            var raft = FrameworkAccess.get().start(builder, world);
             return new Machine(
                     raft.id(),
                     raft.clusterId(),
@@ -107,14 +109,14 @@ class AfterAutomaticRemovalTest {
 
         @Override
         void backUp(OutputStream out, World world) throws Exception {
-            try (StoppedMember member = StoppedMember.open(DATA, null, world)) {
+            try (StoppedMember member = FrameworkAccess.get().openMember(DATA, null, world)) {
                 member.backup(out);
             }
         }
 
         @Override
         void restore(InputStream backup, World world) throws Exception {
-            StoppedMember.restore(backup, DATA, null, world);
+            FrameworkAccess.get().restoreMember(backup, DATA, StoreRevisions.LARGE, null, world);
         }
     }
 
@@ -138,7 +140,7 @@ class AfterAutomaticRemovalTest {
             } else if (settings.founders.length > 0) {
                 builder.founders(settings.founders);
             }
-            RaftHost host = builder.start(world);
+            RaftHost host = FrameworkAccess.get().start(builder, world);
             return new Machine(
                     host.id(),
                     host.clusterId(),
@@ -152,14 +154,14 @@ class AfterAutomaticRemovalTest {
 
         @Override
         void backUp(OutputStream out, World world) throws Exception {
-            try (StoppedHost host = StoppedHost.open(DATA, world)) {
+            try (StoppedHost host = FrameworkAccess.get().openHost(DATA, world)) {
                 host.backup(out);
             }
         }
 
         @Override
         void restore(InputStream backup, World world) throws Exception {
-            StoppedHost.restore(DATA, world, StoppedHost.Source.host(backup));
+            FrameworkAccess.get().restoreHost(DATA, StoreRevisions.LARGE, world, StoppedHost.Source.host(backup));
         }
     }
 
@@ -198,9 +200,10 @@ class AfterAutomaticRemovalTest {
             restartEmpty(0, 1, 2);
             world.run(WAIT.multipliedBy(2));
             assertThat(machines).doesNotContainKeys(0, 1, 2);
-            try (ClusterClient client = ClusterClient.builder()
-                    .addresses(world.address(1))
-                    .open(world.bootClient().world())) {
+            try (ClusterClient client = FrameworkAccess.get()
+                    .open(
+                            ClusterClient.builder().addresses(world.address(1)),
+                            world.bootClient().world())) {
                 assertThat(catchThrowable(() -> client.status().join()))
                         .hasMessageContainingAll(
                                 "join",

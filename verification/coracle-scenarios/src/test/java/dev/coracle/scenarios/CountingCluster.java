@@ -7,6 +7,7 @@ import dev.coracle.HostClient;
 import dev.coracle.QueryableStateMachine;
 import dev.coracle.Raft;
 import dev.coracle.RaftClient;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.scenarios.ConsistencySimulation.BrokenPromise;
 import dev.coracle.scenarios.ConsistencySimulation.Promise;
 import dev.coracle.store.Op;
@@ -14,6 +15,7 @@ import dev.coracle.store.Result;
 import dev.coracle.store.Span;
 import dev.coracle.store.Store;
 import dev.coracle.store.StoreMap;
+import dev.coracle.store.internal.access.StoreAccess;
 import dev.coracle.store.internal.member.HostedStoreService;
 import dev.coracle.store.internal.wire.Wire;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
@@ -108,9 +110,8 @@ final class CountingCluster implements AutoCloseable {
                 hosts.declare(GROUP, 0, this::typeOn);
                 connector = process -> ofClient(
                         process,
-                        HostClient.builder()
-                                .addresses(processes.addresses())
-                                .open(process.world())
+                        FrameworkAccess.get()
+                                .open(HostClient.builder().addresses(processes.addresses()), process.world())
                                 .client(GROUP, typeOn(process.host())));
                 opener = host ->
                         ofClient(processes.process(host), hosts.host(host).client(GROUP, (GroupType<Long, Long, ?>)
@@ -130,9 +131,11 @@ final class CountingCluster implements AutoCloseable {
             group = members;
             connector = process -> ofClient(
                     process,
-                    RaftClient.builder(Codec.int64(), Codec.int64())
-                            .addresses(processes.addresses())
-                            .open(process.world()));
+                    FrameworkAccess.get()
+                            .open(
+                                    RaftClient.builder(Codec.int64(), Codec.int64())
+                                            .addresses(processes.addresses()),
+                                    process.world()));
             opener = host -> ofMember(processes.process(host), members.member(host));
         }
         IntStream.range(0, FOUNDERS)
@@ -145,7 +148,7 @@ final class CountingCluster implements AutoCloseable {
     }
 
     private static Store.Builder stores(SimProcess process) {
-        return Store.builder().requestTimeout(TIMEOUT).world(process.world());
+        return StoreAccess.inWorld(Store.builder().requestTimeout(TIMEOUT), process.world());
     }
 
     /** Opens a client in a new process. */

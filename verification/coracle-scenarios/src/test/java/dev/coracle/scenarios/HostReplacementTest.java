@@ -10,6 +10,7 @@ import dev.coracle.Member;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.RaftStatus;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.hosts.RunningHost;
 import dev.coracle.scenarios.registers.RegisterStateMachine;
 import dev.coracle.sim.SimDisk;
@@ -70,9 +71,10 @@ class HostReplacementTest {
         IntStream.range(0, hosts).forEach(host -> processes.addHost());
         all().forEach(host -> cluster.startFirst(host, hosts));
         until(() -> all().allMatch(this::isReady));
-        client = HostClient.builder()
-                .addresses(processes.addresses())
-                .open(processes.bootClient().world());
+        client = FrameworkAccess.get()
+                .open(
+                        HostClient.builder().addresses(processes.addresses()),
+                        processes.bootClient().world());
         until(() -> client.placement().join().isSettled());
         assertAllServe();
     }

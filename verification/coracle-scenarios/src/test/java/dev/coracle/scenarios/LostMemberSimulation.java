@@ -5,6 +5,7 @@ import dev.coracle.GroupType;
 import dev.coracle.HostClient;
 import dev.coracle.MemberChanges;
 import dev.coracle.RaftStatus;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.RaftNode;
 import dev.coracle.raft.ConfState;
@@ -136,9 +137,10 @@ public final class LostMemberSimulation {
         if (cluster instanceof MultiGroupCluster) {
             // Let the leader raise the level that pausing moves needs.
             processes.run(STEP.multipliedBy(2));
-            operator = HostClient.builder()
-                    .addresses(processes.addresses())
-                    .open(processes.bootClient().world());
+            operator = FrameworkAccess.get()
+                    .open(
+                            HostClient.builder().addresses(processes.addresses()),
+                            processes.bootClient().world());
         }
         if (size > Math.max(3, replicas) && random.nextInt(4) == 0) {
             drain(follower());

@@ -1,7 +1,4 @@
-/**
- * The messages of raftify's gRPC service {@code raft_service.RaftService}, each as a record with its
- * codec. The same service also carries Raft messages, which {@link dev.coracle.codec.internal.RaftRsCodec} encodes.
- */
+/** The requests and responses of the gRPC service of raftify, a Raft framework in Rust. */
 @NullMarked
 package dev.coracle.codec.raftify;
 

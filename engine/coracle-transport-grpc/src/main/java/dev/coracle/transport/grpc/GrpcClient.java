@@ -4,8 +4,6 @@ import dev.coracle.transport.grpc.internal.calls.RpcClient;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
 import dev.coracle.transport.grpc.internal.endpoint.GrpcTransportConfig;
 import dev.coracle.transport.grpc.internal.port.GroupRequestQuota;
-import dev.coracle.transport.grpc.internal.spi.Admission;
-import dev.coracle.transport.grpc.internal.spi.CallHandler;
 import dev.coracle.transport.grpc.internal.support.ClassLoaderLeakGuard;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import io.grpc.ChannelCredentials;
@@ -66,7 +64,7 @@ public final class GrpcClient implements AutoCloseable {
      * Opens a client for a process that is not a node, whose requests state the expected cluster kind.
      *
      * @param clusterId the ID of the cluster to call, or 0 to accept any cluster
-     * @param clusterKind the cluster kind to send, which the nodes check in {@link Admission#admitKind}
+     * @param clusterKind the cluster kind to send, which the nodes check
      * @param credentials the TLS credentials, or {@code InsecureChannelCredentials}
      */
     public static GrpcClient open(long clusterId, String clusterKind, ChannelCredentials credentials) {
@@ -108,7 +106,7 @@ public final class GrpcClient implements AutoCloseable {
     }
 
     /**
-     * Sends a request to the {@link CallHandler} of the node at the given address.
+     * Sends a request to the node at the given address.
      *
      * @param address the node's {@code host:port}
      * @param kind the kind of request, not negative

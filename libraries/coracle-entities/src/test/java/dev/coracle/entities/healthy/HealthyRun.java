@@ -18,6 +18,7 @@ import dev.coracle.entities.healthy.Shop.Credit;
 import dev.coracle.entities.healthy.Shop.CreditByMessage;
 import dev.coracle.entities.healthy.Shop.CreditByTimer;
 import dev.coracle.entities.healthy.Shop.Wallet;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.world.World;
 import java.time.Duration;
 import java.time.Instant;
@@ -112,10 +113,14 @@ final class HealthyRun implements AutoCloseable {
         System.out.println("HealthyRun: seed " + seed);
         this.machines = machines;
         random = new Random(seed);
-        client = HostClient.builder()
-                .addresses(machines.members().stream().map(Member::address).toList())
-                .requestTimeout(PATIENCE)
-                .open(machines.world());
+        client = FrameworkAccess.get()
+                .open(
+                        HostClient.builder()
+                                .addresses(machines.members().stream()
+                                        .map(Member::address)
+                                        .toList())
+                                .requestTimeout(PATIENCE),
+                        machines.world());
     }
 
     /** Performs each event once, in a random order. */

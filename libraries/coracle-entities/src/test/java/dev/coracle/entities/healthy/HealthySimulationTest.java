@@ -9,6 +9,7 @@ import dev.coracle.StartException;
 import dev.coracle.entities.internal.leader.CrossShardPoisonJobTracker;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.StorageException;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
@@ -73,12 +74,14 @@ class HealthySimulationTest {
             var wallets = ShardGroupTypeFactory.of(WALLETS, group -> new InMemoryShard(WALLETS, group, coordinator));
             process.start(() -> {
                 try {
-                    hosts[host] = shop.builder(wallets)
-                            .members(members())
-                            .raftAddress(processes.address(host))
-                            .dataDirectory(MemberFilePaths.DIRECTORY)
-                            .segmentBytes(64 << 10)
-                            .start(process.world());
+                    hosts[host] = FrameworkAccess.get()
+                            .start(
+                                    shop.builder(wallets)
+                                            .members(members())
+                                            .raftAddress(processes.address(host))
+                                            .dataDirectory(MemberFilePaths.DIRECTORY)
+                                            .segmentBytes(64 << 10),
+                                    process.world());
                 } catch (StartException | StorageException e) {
                     throw new AssertionError("host " + host + " does not start", e);
                 }

@@ -9,6 +9,7 @@ import dev.coracle.RaftHost;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.testkit.internal.world.SimProcess;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
@@ -37,7 +38,7 @@ final class OrderCluster implements AutoCloseable {
         hosts = new RaftHost[hostCount];
         IntStream.range(0, hostCount).forEach(host -> processes.addHost());
         operator = processes.bootClient();
-        client = HostClient.builder().addresses(processes.addresses()).open(operator.world());
+        client = FrameworkAccess.get().open(HostClient.builder().addresses(processes.addresses()), operator.world());
         IntStream.range(0, hostCount)
                 .mapToObj(host -> start(host, type))
                 .toList()
@@ -51,16 +52,21 @@ final class OrderCluster implements AutoCloseable {
         var group = ShardGroupTypeFactory.of(type, name -> new InMemoryShard(type, name));
         return runIn(
                 process,
-                () -> hosts[host] = RaftHost.builder()
-                        .raftAddress(processes.address(host))
-                        .dataDirectory(MemberFilePaths.DIRECTORY)
-                        .segmentBytes(1 << 16)
-                        .heartbeatTicks(3)
-                        .members(IntStream.range(0, hosts.length)
-                                .mapToObj(each -> Member.voter(each + 1, processes.address(each)))
-                                .toList())
-                        .shards(Orders.NAME, group.snapshotEntries(30).catchUpEntries(3), shards)
-                        .start(process.world()));
+                () -> hosts[host] = FrameworkAccess.get()
+                        .start(
+                                RaftHost.builder()
+                                        .raftAddress(processes.address(host))
+                                        .dataDirectory(MemberFilePaths.DIRECTORY)
+                                        .segmentBytes(1 << 16)
+                                        .heartbeatTicks(3)
+                                        .members(IntStream.range(0, hosts.length)
+                                                .mapToObj(each -> Member.voter(each + 1, processes.address(each)))
+                                                .toList())
+                                        .shards(
+                                                Orders.NAME,
+                                                group.snapshotEntries(30).catchUpEntries(3),
+                                                shards),
+                                process.world()));
     }
 
     void close(int host) {

@@ -16,6 +16,7 @@ import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import dev.coracle.entities.schemas.DataModel.Promise;
 import dev.coracle.entities.schemas.DataModel.Value;
 import dev.coracle.entities.schemas.RandomVersion.Role;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.extension.DecidingStateMachine;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -162,7 +163,8 @@ final class SchemaCallers {
                     DecidingStateMachine.Mode mode,
                     Duration time,
                     Function<ShardResponse, T> reader) {
-                return shards.all().get(shards.indexOf(entity)).call(request, mode, time, reader);
+                return FrameworkAccess.get()
+                        .call(shards.all().get(shards.indexOf(entity)), request, mode, time, reader);
             }
         };
         return new EntityClient<>(EntitySchema.of(caller.release.type), EntityShardRouter.toOne(shard), timeout)

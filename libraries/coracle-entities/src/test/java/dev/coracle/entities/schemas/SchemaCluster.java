@@ -22,6 +22,7 @@ import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import dev.coracle.entities.internal.shard.ShardStateMachine;
 import dev.coracle.entities.internal.shard.UntaggedValues;
 import dev.coracle.entities.schemas.DataModel.Promise;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.extension.DecidingStateMachine;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.testkit.internal.world.SimProcess;
@@ -79,7 +80,7 @@ final class SchemaCluster {
                     .shards(Release.TYPE, groupType(this).snapshotEntries(100).catchUpEntries(10), shards);
             process.start(() -> {
                 try {
-                    host = mode.apply(builder).start(process.world());
+                    host = FrameworkAccess.get().start(mode.apply(builder), process.world());
                     id = host.id();
                 } catch (Exception e) {
                     startFailure = e;
@@ -156,7 +157,7 @@ final class SchemaCluster {
         IntStream.range(0, hosts).forEach(number -> machines.add(new Machine()));
         operator = processes.bootClient();
         operator.host().synchronizeCalendar();
-        client = HostClient.builder().addresses(processes.addresses()).open(operator.world());
+        client = FrameworkAccess.get().open(HostClient.builder().addresses(processes.addresses()), operator.world());
     }
 
     void run(Duration time) {

@@ -3,10 +3,10 @@ package dev.coracle.entities.schemas;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.coracle.Codec;
 import dev.coracle.entities.internal.conversion.DeclaredSchemaChanges;
 import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
 import dev.coracle.entities.internal.conversion.ValueSchema;
+import dev.coracle.internal.records.GenericTypeValueCodec;
 import dev.coracle.testsupport.Mutations;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -40,8 +40,9 @@ class ValueConversionTest {
         }
 
         Object read(Version writer, Object value) {
-            return Codec.ofType(type)
-                    .decode(from(writer).convert(Codec.ofType(writer.type).encode(value), writer.schema(), schema()));
+            return new GenericTypeValueCodec(type)
+                    .decode(from(writer)
+                            .convert(new GenericTypeValueCodec(writer.type).encode(value), writer.schema(), schema()));
         }
     }
 
@@ -293,8 +294,8 @@ class ValueConversionTest {
     void aCorruptSchemaOrValueIsRejected() {
         ValueSchema writer = plain(Order.class).schema();
         ValueSchema reader = plain(NewOrder.class).schema();
-        byte[] value = Codec.ofType(Order.class).encode(ORDER);
-        assertThat(writer.shape).isEqualTo(Codec.ofType(Order.class).shape());
+        byte[] value = new GenericTypeValueCodec(Order.class).encode(ORDER);
+        assertThat(writer.shape).isEqualTo(new GenericTypeValueCodec(Order.class).shape());
         assertThat(writer.values.encode(writer.values.decode(value))).isEqualTo(value);
         Mutations mutations = new Mutations("schemas", 1);
         mutations.read(Arrays.copyOfRange(writer.bytes, 5, writer.bytes.length), 1000, 4 << 20, body -> {

@@ -7,11 +7,13 @@ import dev.coracle.HostClient;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.StoppedHost;
+import dev.coracle.StoreRevisions;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.EntityHost;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.testkit.internal.world.SimProcess;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
@@ -58,9 +60,10 @@ class RehearsalSimulationTest {
             world.run(SETTLE);
             pay(1, RESTORED, 2);
             pay(1, ADDED, 3);
-            ClusterClient cluster = ClusterClient.builder()
-                    .addresses(world.address(1))
-                    .open(world.bootClient().world());
+            ClusterClient cluster = FrameworkAccess.get()
+                    .open(
+                            ClusterClient.builder().addresses(world.address(1)),
+                            world.bootClient().world());
             if (seed % 2 == 0) {
                 cluster.snapshot(hosts.get(1).members().get(0)).join();
             }
@@ -69,9 +72,10 @@ class RehearsalSimulationTest {
             assertThat(hosts.get(2).statusOfAll().join().toString()).contains("because this cluster is a rehearsal");
 
             StoppedHost.Source ofRehearsal = backUp(2);
-            HostClient client = HostClient.builder()
-                    .addresses(world.address(2))
-                    .open(world.bootClient().world());
+            HostClient client = FrameworkAccess.get()
+                    .open(
+                            HostClient.builder().addresses(world.address(2)),
+                            world.bootClient().world());
             client.effects("added/0").releasePublishers().join();
             world.run(SETTLE);
             assertThat(charges).containsExactly(3L);
@@ -113,9 +117,10 @@ class RehearsalSimulationTest {
 
     private StoppedHost.Source backUp(int host) throws IOException {
         ByteArrayOutputStream backup = new ByteArrayOutputStream();
-        try (HostClient client = HostClient.builder()
-                .addresses(world.address(host))
-                .open(world.bootClient().world())) {
+        try (HostClient client = FrameworkAccess.get()
+                .open(
+                        HostClient.builder().addresses(world.address(host)),
+                        world.bootClient().world())) {
             client.backup(backup);
         }
         return StoppedHost.Source.host(new ByteArrayInputStream(backup.toByteArray()));
@@ -144,9 +149,10 @@ class RehearsalSimulationTest {
         process.start(() -> {
             try {
                 if (backup != null) {
-                    StoppedHost.restore(MemberFilePaths.DIRECTORY, process.world(), backup);
+                    FrameworkAccess.get()
+                            .restoreHost(MemberFilePaths.DIRECTORY, StoreRevisions.LARGE, process.world(), backup);
                 }
-                hosts.put(host, builder.start(process.world()));
+                hosts.put(host, FrameworkAccess.get().start(builder, process.world()));
             } catch (Exception e) {
                 throw new AssertionError("host " + host + " did not start", e);
             }

@@ -12,6 +12,7 @@ import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.testkit.HostFaults;
 import dev.coracle.testkit.SimulatedHosts;
 import java.io.ByteArrayInputStream;
@@ -39,9 +40,10 @@ final class TransferCluster implements AutoCloseable {
                         Duration.ofSeconds(30)))
                 .isTrue();
         hosts.run(Duration.ofSeconds(1));
-        client = HostClient.builder()
-                .addresses(HostFaults.of(hosts).addresses())
-                .open(HostFaults.of(hosts).bootClient().world());
+        client = FrameworkAccess.get()
+                .open(
+                        HostClient.builder().addresses(HostFaults.of(hosts).addresses()),
+                        HostFaults.of(hosts).bootClient().world());
         transfer = EntityTransfer.of(client);
     }
 

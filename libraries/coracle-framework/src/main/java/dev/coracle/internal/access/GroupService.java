@@ -9,7 +9,7 @@ import dev.coracle.internal.world.World;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replica's state machine together with supporting logic that runs outside it; see {@link GroupType#ofService}. For
+ * A replica's state machine together with supporting logic that runs outside it; see {@link FrameworkAccess#serviceType}. For
  * example, the key-value store's service validates commands and proposes the expiry of leases. A new instance is
  * created each time the replica starts. For Coracle's own modules; applications do not need this interface.
  *

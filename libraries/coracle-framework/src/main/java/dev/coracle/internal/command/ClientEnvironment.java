@@ -1,33 +1,17 @@
 package dev.coracle.internal.command;
 
-import dev.coracle.Proposer;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.request.PendingRequestTracker;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /** Gives Coracle's other modules the clock, timer and promises that a client's requests use. Thread-safe. */
 public final class ClientEnvironment {
-    private static volatile @Nullable Function<Proposer<?, ?>, ClientEnvironment> accessor;
-
     private final PendingRequestTracker requests;
 
     ClientEnvironment(PendingRequestTracker requests) {
         this.requests = requests;
-    }
-
-    /** Called once by {@code RaftClient}, which thereby needs no public method for its environment. */
-    public static void setAccessor(Function<Proposer<?, ?>, ClientEnvironment> value) {
-        accessor = value;
-    }
-
-    /** Returns the environment of a {@code RaftClient}. */
-    public static ClientEnvironment of(Proposer<?, ?> client) {
-        return Objects.requireNonNull(accessor).apply(client);
     }
 
     /** Returns the time of the client's monotonic clock, in nanoseconds. */

@@ -5,7 +5,10 @@ import java.lang.reflect.Type;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The implementation of {@link Codec#ofType}. A value is encoded exactly as it would be as a record component in a
+ * A codec for {@code Void} or any reference type that {@link Codec#records} supports as a field, such as
+ * {@code List<Booking>}. It accepts {@code null}.
+ *
+ * <p>A value is encoded exactly as it would be as a record component in a
  * {@link RecordCodec}.
  */
 @SuppressWarnings("NullAway") // Suppresses a false warning: the null checker ignores the nullable type argument.

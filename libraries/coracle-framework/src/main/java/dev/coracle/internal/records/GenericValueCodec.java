@@ -9,8 +9,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The implementation of {@link Codec#ofShape}, which reads and writes the format of {@link RecordCodec} without the
- * application's classes. Both the schema and the bytes are untrusted.
+ * Reads and writes the format of {@link RecordCodec} using only a schema, without the Java classes.
+ *
+ * <p>A record is represented as a {@code List} of its fields, and a collection, array or optional as a {@code List} of
+ * its elements. A map is a {@code List} of alternating keys and values. An enum constant is its name. A value of a
+ * sealed interface is a {@code Map.Entry} of the permitted type's simple name and the value. Other values represent
+ * themselves. Trailing fields that are missing from a record's list have their default values.
  */
 @SuppressWarnings("NullAway") // Suppresses a false warning: the null checker misses that the value type is nullable.
 public final class GenericValueCodec implements Codec<@Nullable Object> {

@@ -4,6 +4,7 @@ import dev.coracle.Codec;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.extension.LeveledCodec;
 import dev.coracle.transport.grpc.internal.spi.Handshake;
 
 /**
@@ -92,7 +93,7 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
      */
     public static <C> CompatibilityVersion needed(C command, Codec<C> codec, int level, int application) {
         CompatibilityVersion needed = needed(level, application);
-        return codec instanceof Codec.Leveled<C> leveled ? needed.max(needed(leveled.levelOf(command), 0)) : needed;
+        return codec instanceof LeveledCodec<C> leveled ? needed.max(needed(leveled.levelOf(command), 0)) : needed;
     }
 
     private static CompatibilityVersion needed(int level, int application) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.Cluster;
 import dev.coracle.Codec;
 import dev.coracle.RaftClient;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.node.NodeConfig;
@@ -81,10 +82,12 @@ class ClientAfterFullHeapTest {
             World real = World.real();
             for (int step = 1; step <= STEPS; step++) {
                 FailingThreads threads = new FailingThreads(new AtomicInteger(step), new CompletableFuture<>());
-                try (RaftClient<String, Long> client = RaftClient.builder(Codec.utf8(), Codec.int64())
-                        .addresses(address)
-                        .requestTimeout(Cluster.PATIENCE)
-                        .open(new World(real.clock(), real.disk(), real.random(), threads, real.networks()))) {
+                try (RaftClient<String, Long> client = FrameworkAccess.get()
+                        .open(
+                                RaftClient.builder(Codec.utf8(), Codec.int64())
+                                        .addresses(address)
+                                        .requestTimeout(Cluster.PATIENCE),
+                                new World(real.clock(), real.disk(), real.random(), threads, real.networks()))) {
                     var unused = CompletableFuture.supplyAsync(() -> client.propose("first"));
                     threads.failed().join();
                     assertThat(client.propose("second")).as("step %d", step).succeedsWithin(Cluster.PATIENCE);

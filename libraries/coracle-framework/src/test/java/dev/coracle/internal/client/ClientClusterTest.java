@@ -15,6 +15,7 @@ import dev.coracle.Raft;
 import dev.coracle.RaftClient;
 import dev.coracle.RaftException;
 import dev.coracle.StoppedMember;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.world.Caller;
@@ -164,7 +165,7 @@ class ClientClusterTest {
         World world = answering((kind, answer) -> kind == CallKind.PROPOSE_IN_SESSION.number() && applied.complete(true)
                 ? lost
                 : CompletableFuture.completedFuture(answer));
-        try (RaftClient<String, Long> client = client().open(world)) {
+        try (RaftClient<String, Long> client = FrameworkAccess.get().open(client(), world)) {
             ClientSession<String, Long> session = client.openSession().join();
             restoreFrom(first);
             CompletableFuture<Long> inDoubt = session.propose("old");
@@ -252,7 +253,7 @@ class ClientClusterTest {
                     : CompletableFuture.runAsync(() -> Cluster.handOver(first, second.id()))
                             .thenCompose(done -> lost);
         });
-        try (RaftClient<String, Long> client = client().open(world)) {
+        try (RaftClient<String, Long> client = FrameworkAccess.get().open(client(), world)) {
             assertThat(RaftException.of(catchThrowable(client.query("fatal")::join)))
                     .hasMessageContaining("two leaders have failed");
         }
@@ -271,11 +272,13 @@ class ClientClusterTest {
             return CompletableFuture.completedFuture(
                     LeaderTaskCodec.failure(new Failure(Failure.Kind.UNKNOWN, first.id(), "the connection has ended")));
         });
-        try (RaftClient<String, Long> client = RaftClient.builder(Codec.utf8(), Codec.int64())
-                .addresses(relay.raftAddress())
-                .requestTimeout(Duration.ofSeconds(30))
-                .repeatLostQueries(false)
-                .open(world)) {
+        try (RaftClient<String, Long> client = FrameworkAccess.get()
+                .open(
+                        RaftClient.builder(Codec.utf8(), Codec.int64())
+                                .addresses(relay.raftAddress())
+                                .requestTimeout(Duration.ofSeconds(30))
+                                .repeatLostQueries(false),
+                        world)) {
             assertThat(RaftException.of(catchThrowable(client.query("fatal")::join)))
                     .hasMessageContaining("repeatLostQueries is off");
             assertThat(arrivals).hasValue(1);

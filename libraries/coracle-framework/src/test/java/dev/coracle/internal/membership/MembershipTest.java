@@ -17,6 +17,7 @@ import dev.coracle.RaftException;
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
 import dev.coracle.TamperedWorld;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
@@ -444,7 +445,7 @@ class MembershipTest {
         for (int millis = 200; lost.get() == 0; millis *= 2) {
             RaftBuilder<String, Long, Journal> builder =
                     cluster.builder("b").join(first.raftAddress()).requestTimeout(Duration.ofMillis(millis));
-            assertThatThrownBy(() -> builder.start(cutOff))
+            assertThatThrownBy(() -> FrameworkAccess.get().start(builder, cutOff))
                     .isInstanceOfSatisfying(
                             StartException.class,
                             failure -> assertThat(failure.kind()).isEqualTo(StartException.Kind.UNREACHABLE));
@@ -460,14 +461,17 @@ class MembershipTest {
         CompletableFuture<VoidResult> gate = new CompletableFuture<>();
         AtomicInteger held = new AtomicInteger();
         World real = World.real();
-        Raft<String, Long, Journal> first = cluster.builder("a")
-                .start(onNetwork(
-                        real,
-                        network -> new Wrapped(network, (address, kind, request, timeout) -> {
-                            CompletableFuture<byte[]> answer = network.call(address, kind, request, timeout);
-                            boolean hold = kind == CallKind.IDENTIFY_JOINER.number() && held.getAndIncrement() == 0;
-                            return hold ? gate.thenCombine(answer, (open, bytes) -> bytes) : answer;
-                        })));
+        Raft<String, Long, Journal> first = FrameworkAccess.get()
+                .start(
+                        cluster.builder("a"),
+                        onNetwork(
+                                real,
+                                network -> new Wrapped(network, (address, kind, request, timeout) -> {
+                                    CompletableFuture<byte[]> answer = network.call(address, kind, request, timeout);
+                                    boolean hold =
+                                            kind == CallKind.IDENTIFY_JOINER.number() && held.getAndIncrement() == 0;
+                                    return hold ? gate.thenCombine(answer, (open, bytes) -> bytes) : answer;
+                                })));
         RaftBuilder<String, Long, Journal> builder = cluster.builder("b").join(first.raftAddress());
         CompletableFuture<JoinTask> asked = new CompletableFuture<>();
         // Its own requests to join get lost; the test makes them instead, two of them.
@@ -488,7 +492,7 @@ class MembershipTest {
                 }));
         CompletableFuture<Raft<String, Long, Journal>> start = CompletableFuture.supplyAsync(() -> {
             try {
-                return builder.start(mute);
+                return FrameworkAccess.get().start(builder, mute);
             } catch (StartException | StorageException e) {
                 throw new IllegalStateException(e);
             }
@@ -553,7 +557,7 @@ class MembershipTest {
                 cluster.builder("a").raftAddress(members.get(0).address()).members(members);
         CompletableFuture<Raft<String, Long, Journal>> start = CompletableFuture.supplyAsync(() -> {
             try {
-                return builder.start(world);
+                return FrameworkAccess.get().start(builder, world);
             } catch (StartException | StorageException e) {
                 throw new CompletionException(e);
             }

@@ -2,7 +2,6 @@ package dev.coracle.internal.records;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.Codec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,7 +43,7 @@ class CodecSchemaMergerTest {
 
     private static CodecSchema shape(Class<?> type) {
         return new CodecSchemaBuilder()
-                .add("rows", type == null ? null : Codec.ofType(type))
+                .add("rows", type == null ? null : new GenericTypeValueCodec(type))
                 .build();
     }
 
@@ -78,13 +77,13 @@ class CodecSchemaMergerTest {
     void removedPartsKeepTheirBytes() throws IOException {
         CodecSchema union = CodecSchemaMerger.of(
                 new CodecSchemaBuilder()
-                        .add("rows", Codec.ofType(Second.class))
-                        .add("requests", Codec.ofType(Both.class))
-                        .add("table", Codec.ofType(Long.class))
+                        .add("rows", new GenericTypeValueCodec(Second.class))
+                        .add("requests", new GenericTypeValueCodec(Both.class))
+                        .add("table", new GenericTypeValueCodec(Long.class))
                         .build(),
                 new CodecSchemaBuilder()
-                        .add("rows", Codec.ofType(First.class))
-                        .add("requests", Codec.ofType(One.class))
+                        .add("rows", new GenericTypeValueCodec(First.class))
+                        .add("requests", new GenericTypeValueCodec(One.class))
                         .build());
         byte[] fixture = Files.readAllBytes(Path.of("src/test/resources/shape-removed-1"));
 

@@ -19,6 +19,7 @@ import dev.coracle.effects.EffectsStatus;
 import dev.coracle.effects.Event;
 import dev.coracle.effects.Once;
 import dev.coracle.effects.Publisher;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.server.testing.NeedsReleases;
 import dev.coracle.server.testing.Released;
 import dev.coracle.store.Store;
@@ -111,12 +112,12 @@ class ReleasedEffectsTest {
             unchecked.put("held." + name, "true");
         }
 
-        try (var member = member(name, directory).start(Till.world(toWritingMillis))) {
+        try (var member = FrameworkAccess.get().start(member(name, directory), Till.world(toWritingMillis))) {
             checkPending(name, member, member.effects());
             member.snapshot().join();
         }
-        try (var member =
-                member(name, directory).publisher(Till.SUMS, publisher).start(Till.world(toFutureMillis))) {
+        try (var member = FrameworkAccess.get()
+                .start(member(name, directory).publisher(Till.SUMS, publisher), Till.world(toFutureMillis))) {
             Await.until(
                     "the timers fire", () -> member.effects().status().join().timers() == 0);
             if (restored) {
@@ -140,7 +141,7 @@ class ReleasedEffectsTest {
     void theHostsFinishTheirMoveTheirDeletionAndTheirEffects(Path version) throws Exception {
         unpack(version, "placed");
         for (int id = 1; id <= 3; id++) {
-            hosts.add(host(folder, id).start(Till.world(toWritingMillis)));
+            hosts.add(FrameworkAccess.get().start(host(folder, id), Till.world(toWritingMillis)));
         }
         try (HostClient client = connect()) {
             PlacementStatus before = client.placement().join();
@@ -148,7 +149,7 @@ class ReleasedEffectsTest {
             assertThat(before.moving())
                     .containsExactly(new PlacementStatus.Move(unchecked.remove("moving"), List.of(1L), 4));
 
-            hosts.add(host(folder, 4).start(Till.world(toWritingMillis)));
+            hosts.add(FrameworkAccess.get().start(host(folder, 4), Till.world(toWritingMillis)));
             Await.until(
                     "the move ends", () -> client.placement().join().moving().isEmpty());
             List<PlacementStatus.Group> groups = client.placement().join().groups();
@@ -177,7 +178,7 @@ class ReleasedEffectsTest {
         try (InputStream backup = Files.newInputStream(folder.resolve(name + ".backup"))) {
             StoppedHost.restore(restored.resolve("h1"), StoppedHost.Source.host(backup));
         }
-        hosts.add(host(restored, 1).start(Till.world(toWritingMillis)));
+        hosts.add(FrameworkAccess.get().start(host(restored, 1), Till.world(toWritingMillis)));
         checkGroups(restored);
     }
 
@@ -246,11 +247,13 @@ class ReleasedEffectsTest {
         int count = hosts.size();
         closeHosts();
         for (int id = 1; id <= count; id++) {
-            hosts.add(host(parent, id)
-                    .applicationVersion(2)
-                    .group("future", Till.TILL)
-                    .publisher(Till.SUMS, publisher)
-                    .start(Till.world(toFutureMillis)));
+            hosts.add(FrameworkAccess.get()
+                    .start(
+                            host(parent, id)
+                                    .applicationVersion(2)
+                                    .group("future", Till.TILL)
+                                    .publisher(Till.SUMS, publisher),
+                            Till.world(toFutureMillis)));
         }
         try (HostClient client = connect()) {
             for (String group : groups) {

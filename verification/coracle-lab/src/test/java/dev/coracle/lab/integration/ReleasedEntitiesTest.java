@@ -23,6 +23,7 @@ import dev.coracle.entities.EntityReport;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.MigrationReport;
 import dev.coracle.entities.ParkedWork;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.lab.integration.Account.Book;
 import dev.coracle.lab.integration.Account.Booking;
 import dev.coracle.lab.integration.Account.Open;
@@ -240,7 +241,7 @@ class ReleasedEntitiesTest {
                     .requestTimeout(PATIENCE)
                     .tickInterval(Duration.ofMillis(50))
                     .segmentBytes(64 << 10);
-            hosts.add(settings.apply(host).start(Till.world(aheadMillis)));
+            hosts.add(FrameworkAccess.get().start(settings.apply(host), Till.world(aheadMillis)));
         }
         hosts.forEach(host -> host.awaitLeaders(PATIENCE).join());
         client = HostClient.builder()

@@ -23,6 +23,7 @@ import dev.coracle.entities.EntityTransfer;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.TaskAttempt;
 import dev.coracle.entities.TestEntities;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.lab.integration.Parcels.Milligrams;
 import dev.coracle.lab.integration.Parcels.Status;
 import dev.coracle.lab.integration.Parcels.V2;
@@ -273,16 +274,18 @@ class ReleasedRevisionsTest {
     }
 
     private void startHost(Path directory, String address, RaftHostBuilder host) throws Exception {
-        hosts.add(V3.TYPE
-                .addTo(host, SHARDS.size())
-                .raftAddress(address)
-                .dataDirectory(directory)
-                .clusterName("released")
-                .applicationVersion(1)
-                .requestTimeout(PATIENCE)
-                .tickInterval(Duration.ofMillis(50))
-                .segmentBytes(64 << 10)
-                .start(Till.world(timeMillis - System.currentTimeMillis())));
+        hosts.add(FrameworkAccess.get()
+                .start(
+                        V3.TYPE
+                                .addTo(host, SHARDS.size())
+                                .raftAddress(address)
+                                .dataDirectory(directory)
+                                .clusterName("released")
+                                .applicationVersion(1)
+                                .requestTimeout(PATIENCE)
+                                .tickInterval(Duration.ofMillis(50))
+                                .segmentBytes(64 << 10),
+                        Till.world(timeMillis - System.currentTimeMillis())));
     }
 
     private void connect() {

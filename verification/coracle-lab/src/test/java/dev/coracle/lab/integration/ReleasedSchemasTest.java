@@ -21,6 +21,7 @@ import dev.coracle.entities.ParkedWork;
 import dev.coracle.entities.Refusal;
 import dev.coracle.entities.TaskAttempt;
 import dev.coracle.entities.TestEntities;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.lab.integration.Orders.V1;
 import dev.coracle.lab.integration.Orders.V2;
 import dev.coracle.lab.integration.Orders.V3;
@@ -166,7 +167,7 @@ class ReleasedSchemasTest {
                 List.of(V3.PAY, V3.MAIL, V3.SHIP)
                         .forEach(task -> EntityHost.of(host).handler(task, this::runTask));
             }
-            hosts.add(host.start(Till.world(aheadMillis)));
+            hosts.add(FrameworkAccess.get().start(host, Till.world(aheadMillis)));
         }
         hosts.forEach(host -> host.awaitLeaders(PATIENCE).join());
         client = HostClient.builder()

@@ -13,6 +13,7 @@ import dev.coracle.effects.EffectsStatus;
 import dev.coracle.effects.Recipient;
 import dev.coracle.effects.Returned;
 import dev.coracle.effects.Topic;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.Clock;
 import dev.coracle.rocksdb.RocksDbStateMachine;
@@ -92,10 +93,10 @@ interface Till extends ActiveStateMachine<String, Long> {
 
     /** Starts a host whose wall clock is ahead, also on the jars of a release that has its {@code World} elsewhere. */
     static RaftHost start(RaftHostBuilder builder, long aheadMillis) throws Exception {
-        if (Till.class.getResource("/dev/coracle/internal/world/World.class") == null) {
-            return builder.start(world(aheadMillis));
+        if (Till.class.getResource("/dev/coracle/World.class") == null) {
+            return FrameworkAccess.get().start(builder, world(aheadMillis));
         }
-        Class<?> type = Class.forName("dev.coracle.internal.world.World");
+        Class<?> type = Class.forName("dev.coracle.World");
         Object real = type.getMethod("real").invoke(null);
         List<Object> parts = new ArrayList<>();
         for (RecordComponent component : type.getRecordComponents()) {

@@ -4,12 +4,14 @@ import dev.coracle.Codec;
 import dev.coracle.GroupType;
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
+import dev.coracle.RaftHostBuilder;
 import dev.coracle.ValueStateMachine;
 import dev.coracle.ValueStateMachine.Next;
 import dev.coracle.entities.Command;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.Entity;
 import dev.coracle.entities.EntityType;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.world.World;
 import dev.coracle.race.ConcurrentJobRunner;
 import dev.coracle.race.FreePortFinder;
@@ -108,19 +110,22 @@ final class DistantCluster implements AutoCloseable {
         String[] addresses = proxies.stream().map(DelayingProxy::address).toArray(String[]::new);
         ConcurrentJobRunner.run(HOSTS, HOSTS, i -> {
             World real = World.real();
-            hosts.add(COUNTERS.addTo(RaftHost.builder(), 1)
+            RaftHostBuilder builder = COUNTERS.addTo(RaftHost.builder(), 1)
                     .group(SUM, SUM_TYPE)
                     .group(Store.GROUP, Store.TYPE)
                     .raftAddress("127.0.0.1:" + ports.get(i))
                     .advertiseAddress(addresses[i])
                     .founders(addresses)
-                    .dataDirectory(directory.resolve("host-" + i))
-                    .start(new World(
-                            real.clock(),
-                            SlowSyncDisk.wrap(real.disk(), sync.toNanos()),
-                            real.random(),
-                            real.threads(),
-                            real.networks())));
+                    .dataDirectory(directory.resolve("host-" + i));
+            hosts.add(FrameworkAccess.get()
+                    .start(
+                            builder,
+                            new World(
+                                    real.clock(),
+                                    SlowSyncDisk.wrap(real.disk(), sync.toNanos()),
+                                    real.random(),
+                                    real.threads(),
+                                    real.networks())));
         });
         for (RaftHost host : hosts) {
             host.awaitLeaders(Duration.ofMinutes(1)).get();

@@ -3,6 +3,7 @@ package dev.coracle.scenarios.operations;
 import dev.coracle.RaftHost;
 import dev.coracle.StartException;
 import dev.coracle.StoppedHost;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.node.StorageException;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.Violation;
@@ -87,7 +88,7 @@ final class BackupOperations {
         List<StoppedHost> hosts = new ArrayList<>();
         try {
             for (int machine : fleet.machines()) {
-                hosts.add(StoppedHost.open(site.directory(machine), site.offline(machine)));
+                hosts.add(FrameworkAccess.get().openHost(site.directory(machine), site.offline(machine)));
             }
             BackupAttempt backup = begin(false);
             StoppedHost.backup(hosts, group -> true, backup.out());

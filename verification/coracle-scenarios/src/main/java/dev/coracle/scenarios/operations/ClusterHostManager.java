@@ -8,6 +8,7 @@ import dev.coracle.PlacementStatus;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.RaftStatus;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -64,10 +65,8 @@ final class ClusterHostManager implements AutoCloseable {
     }
 
     private HostClient openClient(List<String> addresses) {
-        return HostClient.builder()
-                .addresses(addresses)
-                .requestTimeout(requestTimeout())
-                .open(site.world());
+        return FrameworkAccess.get()
+                .open(HostClient.builder().addresses(addresses).requestTimeout(requestTimeout()), site.world());
     }
 
     Duration requestTimeout() {
@@ -142,7 +141,7 @@ final class ClusterHostManager implements AutoCloseable {
         site.note("machine " + machine + " starts " + deployed + ", and skips " + skipped);
         site.start(
                 machine,
-                world -> mode.apply(builder(machine, deployed, skipped)).start(world),
+                world -> FrameworkAccess.get().start(mode.apply(builder(machine, deployed, skipped)), world),
                 (replica, started) -> {
                     replicas.put(new Place(machine, replica.group()), replica);
                     business.onReplica(replica, started, damaged.contains(replica));
@@ -169,7 +168,10 @@ final class ClusterHostManager implements AutoCloseable {
      */
     List<GroupStatus> tryAlone(ApplicationRelease tried) {
         replaceClient(List.of(site.address(1)));
-        site.start(0, world -> builder(0, tried, skips).bootstrap().start(world), (replica, started) -> {});
+        site.start(
+                0,
+                world -> FrameworkAccess.get().start(builder(0, tried, skips).bootstrap(), world),
+                (replica, started) -> {});
         waiting.call("the start of machine 0", () -> site.within(0, RaftHost::id));
         waiting.pause(30);
         HostStatus status = waiting.call("the status of machine 0", () -> site.within(0, host -> host.status()));

@@ -2,6 +2,7 @@ package dev.coracle.scenarios.operations;
 
 import dev.coracle.ClusterClient;
 import dev.coracle.MemberChanges;
+import dev.coracle.internal.access.FrameworkAccess;
 import java.util.List;
 import java.util.SplittableRandom;
 
@@ -21,10 +22,10 @@ record HostOperations(
         return groups.with(List.of(AdminOperationLocks.HOSTS), () -> {
             long id = fleet.idOf(machine);
             waiting.call("drain " + id, () -> fleet.client().drain(id));
-            try (ClusterClient cluster = ClusterClient.builder()
-                    .addresses(fleet.addresses())
-                    .requestTimeout(fleet.requestTimeout())
-                    .open(site.world())) {
+            try (ClusterClient cluster = FrameworkAccess.get()
+                    .open(
+                            ClusterClient.builder().addresses(fleet.addresses()).requestTimeout(fleet.requestTimeout()),
+                            site.world())) {
                 waiting.call(
                         "promote " + id,
                         () -> cluster.change(MemberChanges.none().promote(id)));

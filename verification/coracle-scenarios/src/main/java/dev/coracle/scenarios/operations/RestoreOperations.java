@@ -4,6 +4,8 @@ import dev.coracle.GroupRestore;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.StartException;
 import dev.coracle.StoppedHost;
+import dev.coracle.StoreRevisions;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.node.StorageException;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.Violation;
@@ -180,7 +182,7 @@ record RestoreOperations(
 
     private void restoreFirstHost(StoppedHost.Source source) {
         try {
-            StoppedHost.restore(site.directory(0), site.offline(0), source);
+            FrameworkAccess.get().restoreHost(site.directory(0), StoreRevisions.LARGE, site.offline(0), source);
         } catch (IOException | StartException | StorageException e) {
             throw new Violation(Invariant.BACKUP_COMPLETE, "a backup cannot be restored: " + e, e);
         }

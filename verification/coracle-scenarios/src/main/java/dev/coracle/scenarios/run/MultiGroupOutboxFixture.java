@@ -7,6 +7,7 @@ import dev.coracle.RaftClient;
 import dev.coracle.RaftHost;
 import dev.coracle.StoppedHost;
 import dev.coracle.effects.EffectsControl;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.scenarios.effects.EffectCommand;
 import dev.coracle.scenarios.effects.EffectCountingStateMachine;
 import dev.coracle.scenarios.effects.RaftGroupLayout;
@@ -122,10 +123,12 @@ final class MultiGroupOutboxFixture implements OutboxClusterFixture {
 
     private HostClient hosts() {
         if (client == null) {
-            client = HostClient.builder()
-                    .addresses(processes.addresses())
-                    .requestTimeout(SimulationTimeouts.REQUEST_TIMEOUT)
-                    .open(outside.world());
+            client = FrameworkAccess.get()
+                    .open(
+                            HostClient.builder()
+                                    .addresses(processes.addresses())
+                                    .requestTimeout(SimulationTimeouts.REQUEST_TIMEOUT),
+                            outside.world());
         }
         return client;
     }

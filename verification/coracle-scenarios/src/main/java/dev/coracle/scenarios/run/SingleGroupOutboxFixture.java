@@ -8,6 +8,7 @@ import dev.coracle.RaftClient;
 import dev.coracle.StateMachine;
 import dev.coracle.StoreRevisions;
 import dev.coracle.effects.EffectsControl;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.scenarios.effects.EffectCommand;
 import dev.coracle.scenarios.effects.EffectCountingStateMachine;
 import dev.coracle.testkit.internal.application.DiskStateMachineFactory;
@@ -77,10 +78,12 @@ final class SingleGroupOutboxFixture implements OutboxClusterFixture {
     @Override
     public RaftClient<EffectCommand, Long> client(int group) {
         if (client == null) {
-            client = RaftClient.builder(EffectCommand.CODEC, Codec.int64())
-                    .addresses(processes.addresses())
-                    .requestTimeout(SimulationTimeouts.REQUEST_TIMEOUT)
-                    .open(outside.world());
+            client = FrameworkAccess.get()
+                    .open(
+                            RaftClient.builder(EffectCommand.CODEC, Codec.int64())
+                                    .addresses(processes.addresses())
+                                    .requestTimeout(SimulationTimeouts.REQUEST_TIMEOUT),
+                            outside.world());
         }
         return client;
     }
@@ -88,10 +91,12 @@ final class SingleGroupOutboxFixture implements OutboxClusterFixture {
     @Override
     public EffectsControl control(int group) {
         if (console == null) {
-            console = ClusterClient.builder()
-                    .addresses(processes.addresses())
-                    .requestTimeout(SimulationTimeouts.REQUEST_TIMEOUT)
-                    .open(outside.world());
+            console = FrameworkAccess.get()
+                    .open(
+                            ClusterClient.builder()
+                                    .addresses(processes.addresses())
+                                    .requestTimeout(SimulationTimeouts.REQUEST_TIMEOUT),
+                            outside.world());
         }
         cluster.calls().note("ClusterClient.effects/0");
         return console.effects();

@@ -8,6 +8,7 @@ import dev.coracle.store.Op;
 import dev.coracle.store.Store;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.StoreLimits;
+import dev.coracle.store.internal.access.StoreAccess;
 import dev.coracle.store.internal.model.HeapFootprint;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreState;
@@ -242,9 +243,8 @@ final class SmallHeapScenario {
 
         List<Member> members = operator.members();
         SimProcess process = processes.bootClient();
-        Store store = Store.builder()
-                .requestTimeout(SimulationTimeouts.RECOVERY_LIMIT)
-                .world(process.world())
+        Store store = StoreAccess.inWorld(
+                        Store.builder().requestTimeout(SimulationTimeouts.RECOVERY_LIMIT), process.world())
                 .connect(client ->
                         client.addresses(members.stream().map(Member::address).toList()));
         store.setLimits(StoreLimits.DEFAULTS);

@@ -3,6 +3,7 @@ package dev.coracle.scenarios.run;
 import dev.coracle.Member;
 import dev.coracle.node.NodeView;
 import dev.coracle.store.Store;
+import dev.coracle.store.internal.access.StoreAccess;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.cluster.SimulatedOperator;
 import dev.coracle.testkit.internal.cluster.StoreCluster;
@@ -77,10 +78,8 @@ final class StoreTestClientManager {
         SimProcess process = processes.bootClient();
         List<String> addresses =
                 operator.members().stream().map(Member::address).toList();
-        Store store = Store.builder()
-                .leaseTtl(ttl)
-                .requestTimeout(REQUEST_TIMEOUT)
-                .world(process.world())
+        Store store = StoreAccess.inWorld(
+                        Store.builder().leaseTtl(ttl).requestTimeout(REQUEST_TIMEOUT), process.world())
                 .connect(client -> client.addresses(addresses));
         return new User("a connected process", process, store);
     }

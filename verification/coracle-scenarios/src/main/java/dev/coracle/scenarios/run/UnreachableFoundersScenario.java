@@ -3,6 +3,7 @@ package dev.coracle.scenarios.run;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.StartException;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.node.StorageException;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
@@ -75,10 +76,10 @@ final class UnreachableFoundersScenario {
     private void start(String address, SimProcess process) {
         try {
             write(
-                    builders.get()
-                            .raftAddress(address)
-                            .founders(addresses.toArray(String[]::new))
-                            .start(process.world()),
+                    FrameworkAccess.get()
+                            .start(
+                                    builders.get().raftAddress(address).founders(addresses.toArray(String[]::new)),
+                                    process.world()),
                     process);
         } catch (StartException | StorageException e) {
             processes.note(address + " does not start: " + e.getMessage());

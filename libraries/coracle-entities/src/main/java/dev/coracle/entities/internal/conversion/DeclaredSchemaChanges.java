@@ -2,6 +2,7 @@ package dev.coracle.entities.internal.conversion;
 
 import dev.coracle.Codec;
 import dev.coracle.entities.SchemaRevision;
+import dev.coracle.internal.records.GenericTypeValueCodec;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
 import java.util.List;
@@ -159,7 +160,7 @@ public record DeclaredSchemaChanges(
 
     /** Returns the schema of a Java type, with its revisions and the declared schema changes. */
     public SchemaTypeNode typeOf(Type javaType) {
-        SchemaTypeNode root = SchemaSerializer.decode(Codec.ofType(javaType).shape());
+        SchemaTypeNode root = SchemaSerializer.decode(new GenericTypeValueCodec(javaType).shape());
         RevisionAnnotations revisions = new RevisionAnnotations(javaType);
         root.reachableTypes().forEach(type -> type.revision = revisions.revisionOf(type));
         SchemaSerializer.indexesOf(root).keySet().forEach(type -> annotations.forEach(each -> each.accept(type)));
@@ -186,8 +187,8 @@ public record DeclaredSchemaChanges(
         List<ValueMigration> resolved = migrations.stream()
                 .filter(migration -> migration.table.equals(table) || isSharedWith(table, migration))
                 .map(migration -> {
-                    Codec.Shaped<@Nullable Object> source = Codec.ofType(migration.source);
-                    Codec.Shaped<@Nullable Object> target = Codec.ofType(migration.target);
+                    Codec.Shaped<@Nullable Object> source = new GenericTypeValueCodec(migration.source);
+                    Codec.Shaped<@Nullable Object> target = new GenericTypeValueCodec(migration.target);
                     return new ValueMigration(
                             typeOf(migration.source),
                             classNamesOf(migration.source),

@@ -44,7 +44,7 @@ public final class SchemaToSchemaValueConverter {
         LENIENT
     }
 
-    /** Converts one value, in the representation of {@code Codec.ofShape}. */
+    /** Converts one value, in the representation of {@code GenericValueCodec}. */
     private interface Step {
         @Nullable
         Object apply(@Nullable Object value);

@@ -127,7 +127,7 @@ public record ValueMigration(
 
     /**
      * Migrates one value. The argument and the result use the generic, class-independent form that
-     * {@code Codec.ofShape} describes.
+     * {@code GenericValueCodec} describes.
      */
     @Nullable
     Object apply(Object generic) {

@@ -2,6 +2,7 @@ package dev.coracle.entities.internal.conversion;
 
 import dev.coracle.Codec;
 import dev.coracle.entities.internal.format.SchemaTaggedValue;
+import dev.coracle.internal.records.GenericValueCodec;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -44,7 +45,7 @@ public final class ValueSchema {
         id = hash(bytes);
         hasRevisions = type.reachableTypes().stream().anyMatch(SchemaTypeNode::isRevised);
         shape = SchemaSerializer.encodeShape(type);
-        values = Codec.ofShape(shape);
+        values = new GenericValueCodec(shape);
     }
 
     public static ValueSchema of(SchemaTypeNode type) {

@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts values to and from JSON. The values use the generic, class-independent form that {@code Codec.ofShape}
+ * Converts values to and from JSON. The values use the generic, class-independent form that {@code GenericValueCodec}
  * describes.
  *
  * @param requiresPrimitives whether a missing field of a primitive type is an error. If false, the field gets its

@@ -4,6 +4,7 @@ import dev.coracle.Codec;
 import dev.coracle.entities.EntityReport;
 import dev.coracle.entities.ParkedWork;
 import dev.coracle.entities.internal.format.ShardResponse;
+import dev.coracle.internal.records.GenericTypeValueCodec;
 import java.lang.reflect.Type;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +28,7 @@ public final class EntityValueCodec<T extends @Nullable Object> {
         this.role = role;
         javaType = type;
         try {
-            codec = Codec.ofType(type);
+            codec = new GenericTypeValueCodec(type);
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException("the " + role + ": " + e.getMessage(), e);
         }

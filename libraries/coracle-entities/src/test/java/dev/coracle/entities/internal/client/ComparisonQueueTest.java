@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.coracle.HostClient;
 import dev.coracle.RaftException;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
-import dev.coracle.internal.command.ClientEnvironment;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,11 +26,12 @@ class ComparisonQueueTest {
     @BeforeEach
     void connect() {
         simulation.addHost();
-        HostClient client = HostClient.builder()
-                .addresses(simulation.addresses())
-                .open(simulation.bootClient().world());
+        HostClient client = FrameworkAccess.get()
+                .open(
+                        HostClient.builder().addresses(simulation.addresses()),
+                        simulation.bootClient().world());
         queue = new ComparisonQueue(
-                ClientEnvironment.of(client.client("orders/0", ShardGroupTypeFactory.ofClient("orders"))));
+                FrameworkAccess.get().environment(client.client("orders/0", ShardGroupTypeFactory.ofClient("orders"))));
     }
 
     @AfterEach

@@ -4,6 +4,7 @@ import dev.coracle.Codec;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.extension.LeveledCodec;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -23,7 +24,7 @@ public sealed interface GroupCatalogueCommand {
      * {@link Forget} requires the format version that introduced replica placement, so that it is never sent to older
      * hosts that cannot decode it.
      */
-    final class Coding implements Codec.Plain<GroupCatalogueCommand>, Codec.Leveled<GroupCatalogueCommand> {
+    final class Coding implements Codec.Plain<GroupCatalogueCommand>, LeveledCodec<GroupCatalogueCommand> {
         private Coding() {}
 
         @Override

@@ -6,6 +6,7 @@ import dev.coracle.Raft;
 import dev.coracle.RaftClient;
 import dev.coracle.RaftException;
 import dev.coracle.RaftHost;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreStatus;
 import dev.coracle.store.internal.client.StoreConnection;
@@ -48,7 +49,8 @@ public final class HostToStoreGroupConnection implements StoreConnection {
 
     /** Returns this host's replica of the store, or empty if none is running. */
     public Optional<RunningStoreMember> local() {
-        return host.service(HostedStoreService.GROUP, HostedStoreService.TYPE)
+        return FrameworkAccess.get()
+                .service(host, HostedStoreService.GROUP, HostedStoreService.TYPE)
                 .map(service -> ((HostedStoreService) service).member());
     }
 

@@ -3,6 +3,7 @@ package dev.coracle.store.internal.member;
 import dev.coracle.ClusterKind;
 import dev.coracle.GroupType;
 import dev.coracle.Raft;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.access.GroupService;
 import dev.coracle.internal.world.World;
 import dev.coracle.store.internal.client.StoreCallTrace;
@@ -22,8 +23,8 @@ public final class HostedStoreService implements GroupService<Request, StoreResp
      */
     public static final String GROUP = "store";
 
-    public static final GroupType<Request, StoreResponse, StoreStateMachine> TYPE = GroupType.ofService(
-                    GROUP, HostedStoreService::new, Wire.REQUESTS, Wire.REPLIES)
+    public static final GroupType<Request, StoreResponse, StoreStateMachine> TYPE = FrameworkAccess.get()
+            .serviceType(GROUP, HostedStoreService::new, Wire.REQUESTS, Wire.REPLIES)
             .kind(ClusterKind.STORE)
             .requestObserver(StoreCallTrace.REQUESTS)
             .maxEntryBytes(Wire.MAX_ENTRY_BYTES);

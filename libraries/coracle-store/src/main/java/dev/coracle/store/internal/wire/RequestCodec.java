@@ -1,7 +1,7 @@
 package dev.coracle.store.internal.wire;
 
 import com.google.protobuf.ByteString;
-import dev.coracle.Codec;
+import dev.coracle.internal.extension.LeveledCodec;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreLimits;
@@ -14,7 +14,7 @@ import java.util.List;
  * Encodes requests as {@link StoreMessageEnvelope}s. Logs store the encoded requests, so the number that identifies a
  * kind of request must never change its meaning. See {@link RequestFormatVersionTable}.
  */
-final class RequestCodec implements Codec.Leveled<Request> {
+final class RequestCodec implements LeveledCodec<Request> {
     static final int WRITE = 1;
     static final int GRANT = 2;
     static final int RENEW = 3;

@@ -2,6 +2,7 @@ package dev.coracle.testkit.internal.application;
 
 import dev.coracle.Codec;
 import dev.coracle.EntryInfo;
+import dev.coracle.internal.extension.LeveledCodec;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.RequestIdEnvelope;
 import dev.coracle.testkit.internal.base.ViolationSink;
@@ -140,7 +141,7 @@ public final class ApplicationVersionTracker {
 
     /** Wraps a codec so that it also reports the Coracle level that each command needs. */
     <C> Codec<RequestIdEnvelope<C>> leveled(Codec<RequestIdEnvelope<C>> codec) {
-        return new Codec.Leveled<>() {
+        return new LeveledCodec<>() {
             @Override
             public int levelOf(RequestIdEnvelope<C> command) {
                 return levelNeededBy(command);

@@ -13,6 +13,7 @@ import dev.coracle.RaftListener;
 import dev.coracle.StateMachine;
 import dev.coracle.effects.ActiveStateMachine;
 import dev.coracle.effects.Effects;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.raft.Check;
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.FileWorkload;
@@ -254,8 +255,9 @@ public final class SimulatedApplication<C, R extends @Nullable Object, S extends
                 Codec.of(result -> owner.apply(result).encode(result), any.results::decode);
         GroupType<RequestIdEnvelope<C>, RequestIdEnvelope<R>, StateMachine<RequestIdEnvelope<C>, RequestIdEnvelope<R>>>
                 type = isService
-                        ? GroupType.ofService(
-                                name, world -> new StubGroupService<>(machines.apply(name)), commands, results)
+                        ? FrameworkAccess.get()
+                                .serviceType(
+                                        name, world -> new StubGroupService<>(machines.apply(name)), commands, results)
                         : GroupType.of(name, machines, commands, results);
         return type.commandVersion(any.releases::neededBy)
                 .commandCheck(command -> owner.apply(command).check(host, command))

@@ -9,6 +9,7 @@ import dev.coracle.RaftHostBuilder;
 import dev.coracle.RaftStatus;
 import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.RaftNode;
 import dev.coracle.testkit.Invariant;
@@ -191,7 +192,8 @@ public final class MultiGroupCluster extends SimulatedDeployment<byte[], byte[]>
         }
         groups.forEach(group -> group.skips().configureHost(machine, builder::skipEntry));
         launch(number, () -> {
-            RaftHost started = mode.apply(builder).start(process.process().world());
+            RaftHost started = FrameworkAccess.get()
+                    .start(mode.apply(builder), process.process().world());
             process.setHost(started);
             onStarted(number, started.id(), started.stopped());
         });

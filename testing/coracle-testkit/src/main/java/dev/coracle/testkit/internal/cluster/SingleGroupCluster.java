@@ -6,6 +6,7 @@ import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.RaftClient;
 import dev.coracle.StateMachine;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.node.RaftNode;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
@@ -146,7 +147,8 @@ public final class SingleGroupCluster<C, R extends @Nullable Object> extends Sim
                 .requestTimeout(SimulationTimeouts.REQUEST_TIMEOUT));
         skips().configure(host, builder::skipEntry);
         launch(number, () -> {
-            Raft<C, R, StateMachine<C, R>> started = mode.apply(builder).start(process.world(), observer);
+            Raft<C, R, StateMachine<C, R>> started =
+                    FrameworkAccess.get().start(mode.apply(builder), process.world(), observer);
             members.put(number, started);
             onStarted(number, started.id(), started.stopped());
             afterStart.accept(number);
@@ -225,9 +227,11 @@ public final class SingleGroupCluster<C, R extends @Nullable Object> extends Sim
      * dies without answering. See {@link RaftClient.Builder#repeatLostQueries}.
      */
     public RaftClient<C, R> openClient(boolean repeatLostQueries) {
-        return RaftClient.builder(commands, results)
-                .repeatLostQueries(repeatLostQueries)
-                .addresses(processes.addresses())
-                .open(processes.bootClient().world());
+        return FrameworkAccess.get()
+                .open(
+                        RaftClient.builder(commands, results)
+                                .repeatLostQueries(repeatLostQueries)
+                                .addresses(processes.addresses()),
+                        processes.bootClient().world());
     }
 }

@@ -6,6 +6,7 @@ import dev.coracle.RaftBuilder;
 import dev.coracle.StateMachine;
 import dev.coracle.internal.world.World;
 import dev.coracle.store.Store;
+import dev.coracle.store.internal.access.StoreAccess;
 import dev.coracle.store.internal.facade.DefaultStore;
 import dev.coracle.store.internal.member.RunningStoreMember;
 import dev.coracle.store.internal.member.StoreStateMachine;
@@ -114,6 +115,6 @@ public final class StoreCluster {
     }
 
     public Store connect(SimProcess process) {
-        return stores.world(process.world()).connect(client -> client.addresses(processes.addresses()));
+        return StoreAccess.inWorld(stores, process.world()).connect(client -> client.addresses(processes.addresses()));
     }
 }

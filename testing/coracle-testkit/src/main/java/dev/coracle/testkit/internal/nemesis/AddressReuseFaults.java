@@ -13,6 +13,7 @@ import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.StorageException;
 import dev.coracle.testkit.Invariant;
@@ -113,9 +114,8 @@ public final class AddressReuseFaults {
             openSession(visitor, kind, List.of(address));
             openSession(visitor, other, members);
             try {
-                builder(visitor.host(), other)
-                        .join(members.toArray(String[]::new))
-                        .start(visitor.world());
+                FrameworkAccess.get()
+                        .start(builder(visitor.host(), other).join(members.toArray(String[]::new)), visitor.world());
                 processes.violated(Invariant.CLUSTERS_APART, "a member of the kind " + other + " has joined");
             } catch (StartException | StorageException e) {
                 processes.note("a member of another kind does not start: " + e.getMessage());
@@ -134,11 +134,13 @@ public final class AddressReuseFaults {
     }
 
     private void openSession(SimProcess process, ClusterKind expected, List<String> addresses) {
-        try (var client = RaftClient.builder(Codec.bytes(), Codec.bytes())
-                .kind(expected)
-                .addresses(addresses)
-                .requestTimeout(CHECK_INTERVAL)
-                .open(process.world())) {
+        try (var client = FrameworkAccess.get()
+                .open(
+                        RaftClient.builder(Codec.bytes(), Codec.bytes())
+                                .kind(expected)
+                                .addresses(addresses)
+                                .requestTimeout(CHECK_INTERVAL),
+                        process.world())) {
             client.openSession().join();
             processes.violated(
                     Invariant.CLUSTERS_APART, "a client of the kind " + expected + " was served at " + addresses);
@@ -215,8 +217,12 @@ public final class AddressReuseFaults {
             try {
                 List<Member> alone = List.of(Member.voter(id, host.address()));
                 CompletableFuture<StopReason> stopped = isHost
-                        ? hostBuilder(host).members(alone).start(world).stopped()
-                        : builder(host, runs).members(alone).start(world).stopped();
+                        ? FrameworkAccess.get()
+                                .start(hostBuilder(host).members(alone), world)
+                                .stopped()
+                        : FrameworkAccess.get()
+                                .start(builder(host, runs).members(alone), world)
+                                .stopped();
                 serves = true;
                 var unused = stopped.thenAccept(reason -> onStopped(reason.text()));
             } catch (StartException | StorageException e) {

@@ -1,6 +1,7 @@
 package dev.coracle.testkit.internal.run;
 
 import dev.coracle.ClusterClient;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.SeedReport;
@@ -71,10 +72,12 @@ public final class CommonSimulationSteps {
     public RemoteClient<ClusterClient> openConsole() {
         return new RemoteClient<>(
                 processes.bootClient(),
-                world -> ClusterClient.builder()
-                        .addresses(processes.addresses())
-                        .requestTimeout(SimulationTimeouts.REQUEST_TIMEOUT)
-                        .open(world),
+                world -> FrameworkAccess.get()
+                        .open(
+                                ClusterClient.builder()
+                                        .addresses(processes.addresses())
+                                        .requestTimeout(SimulationTimeouts.REQUEST_TIMEOUT),
+                                world),
                 (process, client) -> cluster.calls().run(process, "ClusterClient.close/0", client::close));
     }
 

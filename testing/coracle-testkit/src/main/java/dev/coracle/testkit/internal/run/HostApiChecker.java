@@ -9,6 +9,7 @@ import dev.coracle.MemberReport;
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
 import dev.coracle.StopCheck;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.node.RaftNode;
 import dev.coracle.raft.RawNode;
 import dev.coracle.testkit.Invariant;
@@ -280,7 +281,9 @@ final class HostApiChecker {
         expect(
                 number,
                 "service/2",
-                host.service(name, type).map(service -> ((StubGroupService<?, ?>) service).starts()),
+                FrameworkAccess.get()
+                        .service(host, name, type)
+                        .map(service -> ((StubGroupService<?, ?>) service).starts()),
                 id.filter(any -> name.equals(serviceGroup)).map(List::of));
     }
 
@@ -384,7 +387,7 @@ final class HostApiChecker {
                         "lowestApplicationVersion/0",
                         host.lowestApplicationVersion(),
                         replica.lowestApplicationVersion()));
-        expect(number, "requestObserver/0", host.requestObserver(), Optional.empty());
+        expect(number, "requestObserver/0", FrameworkAccess.get().requestObserver(host), Optional.empty());
         expect(number, "stopped/0", host.stopped().isDone() && !root.hasStopped(), false);
         calls.note("RaftHost.members/0");
         checkMembers(host.members());

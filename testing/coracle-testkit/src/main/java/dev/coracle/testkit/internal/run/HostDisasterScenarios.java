@@ -3,6 +3,8 @@ package dev.coracle.testkit.internal.run;
 import dev.coracle.GroupType;
 import dev.coracle.StartException;
 import dev.coracle.StoppedHost;
+import dev.coracle.StoreRevisions;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.EntryId;
 import dev.coracle.sim.SimDisk;
@@ -68,7 +70,7 @@ public final class HostDisasterScenarios extends DisasterScenarioRunner {
         crashAll();
         List<StoppedHost.Source> sources = new ArrayList<>();
         cluster.maintain(survivor, world -> {
-            try (StoppedHost stopped = StoppedHost.open(MemberFilePaths.DIRECTORY, world)) {
+            try (StoppedHost stopped = FrameworkAccess.get().openHost(MemberFilePaths.DIRECTORY, world)) {
                 checkContents(stopped, survivor);
                 sources.addAll(backUp(stopped));
             }
@@ -149,7 +151,10 @@ public final class HostDisasterScenarios extends DisasterScenarioRunner {
         StoppedHost.Source[] sources = backups.toArray(StoppedHost.Source[]::new);
         int first = addHost();
         processes.note("host " + first + ": backups are restored");
-        cluster.maintain(first, world -> StoppedHost.restore(MemberFilePaths.DIRECTORY, world, sources));
+        cluster.maintain(
+                first,
+                world -> FrameworkAccess.get()
+                        .restoreHost(MemberFilePaths.DIRECTORY, StoreRevisions.LARGE, world, sources));
         cluster.startRestored(first);
         until(Invariant.RECOVERY, () -> runsAllGroups(List.of(first)), "the restored groups do not serve");
         int second = addHost();
@@ -163,7 +168,10 @@ public final class HostDisasterScenarios extends DisasterScenarioRunner {
         int first = addHost();
         processes.note("host " + first + ": an older backup is restored");
         try {
-            cluster.maintain(first, world -> StoppedHost.restore(MemberFilePaths.DIRECTORY, world, backup));
+            cluster.maintain(
+                    first,
+                    world -> FrameworkAccess.get()
+                            .restoreHost(MemberFilePaths.DIRECTORY, StoreRevisions.LARGE, world, backup));
         } catch (IOException | StartException | StorageException e) {
             throw unusable(e);
         }

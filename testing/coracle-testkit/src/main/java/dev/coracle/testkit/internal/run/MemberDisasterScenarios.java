@@ -4,6 +4,7 @@ import dev.coracle.Raft;
 import dev.coracle.StartException;
 import dev.coracle.StoppedMember;
 import dev.coracle.StoreRevisions;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.node.StorageException;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
@@ -84,12 +85,13 @@ public final class MemberDisasterScenarios extends DisasterScenarioRunner {
         processes.note("host " + first + ": a backup is restored");
         cluster.maintain(
                 first,
-                world -> StoppedMember.restore(
-                        new ByteArrayInputStream(backup.toByteArray()),
-                        MemberFilePaths.DIRECTORY,
-                        revisions,
-                        null,
-                        world));
+                world -> FrameworkAccess.get()
+                        .restoreMember(
+                                new ByteArrayInputStream(backup.toByteArray()),
+                                MemberFilePaths.DIRECTORY,
+                                revisions,
+                                null,
+                                world));
         return first;
     }
 
@@ -104,7 +106,7 @@ public final class MemberDisasterScenarios extends DisasterScenarioRunner {
         loseAll(cluster.id(survivor));
         processes.note("host " + survivor + ": begins a new cluster as the only survivor");
         cluster.maintain(survivor, world -> {
-            try (StoppedMember member = StoppedMember.open(MemberFilePaths.DIRECTORY, null, world)) {
+            try (StoppedMember member = FrameworkAccess.get().openMember(MemberFilePaths.DIRECTORY, null, world)) {
                 member.beginNewCluster(revisions);
             }
         });

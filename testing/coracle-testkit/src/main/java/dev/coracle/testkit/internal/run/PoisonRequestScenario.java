@@ -4,6 +4,7 @@ import dev.coracle.ClusterClient;
 import dev.coracle.Member;
 import dev.coracle.RaftClient;
 import dev.coracle.RaftException;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.application.SimulatedApplication;
 import dev.coracle.testkit.internal.base.RequestIdEnvelope;
@@ -223,10 +224,12 @@ final class PoisonRequestScenario<C, R extends @Nullable Object> {
             @Override
             public void pin(boolean backup) {
                 SimProcess process = processes.bootClient();
-                ClusterClient client = ClusterClient.builder()
-                        .addresses(processes.addresses())
-                        .requestTimeout(SimulationTimeouts.REQUEST_TIMEOUT)
-                        .open(process.world());
+                ClusterClient client = FrameworkAccess.get()
+                        .open(
+                                ClusterClient.builder()
+                                        .addresses(processes.addresses())
+                                        .requestTimeout(SimulationTimeouts.REQUEST_TIMEOUT),
+                                process.world());
                 CompletableFuture<?> request = backup
                         ? cluster.calls()
                                 .block(process, "ClusterClient.backup/1", InspectionApiChecker.SAVE_TIMEOUT, () -> {

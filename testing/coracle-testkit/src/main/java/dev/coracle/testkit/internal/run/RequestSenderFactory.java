@@ -6,6 +6,7 @@ import dev.coracle.Raft;
 import dev.coracle.RaftClient;
 import dev.coracle.RaftHost;
 import dev.coracle.Shards;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.testkit.internal.base.RequestIdEnvelope;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.cluster.ClientRequestSender;
@@ -53,7 +54,7 @@ public final class RequestSenderFactory {
         this.cluster = cluster;
         this.remote = new RemoteClient<>(
                 processes.bootClient(),
-                world -> builder().open(world),
+                world -> FrameworkAccess.get().open(builder(), world),
                 (process, client) -> cluster.calls().run(process, "HostClient.close/0", client::close));
     }
 
@@ -75,9 +76,10 @@ public final class RequestSenderFactory {
             // The cast is safe, because the group's type has the command type C and the result type R.
             @SuppressWarnings("unchecked")
             public RaftClient<RequestIdEnvelope<C>, RequestIdEnvelope<R>> openClient(boolean repeatLostQueries) {
-                HostClient client = builder()
-                        .repeatLostQueries(repeatLostQueries)
-                        .open(processes.bootClient().world());
+                HostClient client = FrameworkAccess.get()
+                        .open(
+                                builder().repeatLostQueries(repeatLostQueries),
+                                processes.bootClient().world());
                 // Schedule the closing of the HostClient. The caller closes only the returned per-group client, and the
                 // HostClient would then keep calling the hosts forever.
                 processes.after(PoisonRequestScenario.TIMEOUT.multipliedBy(4), client::close);
@@ -109,7 +111,7 @@ public final class RequestSenderFactory {
                     return;
                 }
                 SimProcess process = processes.bootClient();
-                try (HostClient client = builder().open(process.world())) {
+                try (HostClient client = FrameworkAccess.get().open(builder(), process.world())) {
                     processes.runUntilDone(
                             cluster.calls()
                                     .block(

@@ -4,6 +4,7 @@ import dev.coracle.ClusterClient;
 import dev.coracle.ClusterKind;
 import dev.coracle.RaftClient;
 import dev.coracle.StateMachine;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.SeedReport;
@@ -167,12 +168,14 @@ public final class WorkloadSimulation<C, R extends @Nullable Object, S extends S
             SimulatedApplication<C, R, S> application, ApplicationVersionTracker releases) {
         return new RemoteClient<>(
                 processes.bootClient(),
-                world -> RaftClient.builder(application.commands(), application.results())
-                        .addresses(processes.addresses())
-                        .requestTimeout(SimulationTimeouts.REQUEST_TIMEOUT)
-                        .maxEntryBytes(MAX_COMMAND_BYTES)
-                        .commandVersion(releases::neededBy)
-                        .open(world),
+                world -> FrameworkAccess.get()
+                        .open(
+                                RaftClient.builder(application.commands(), application.results())
+                                        .addresses(processes.addresses())
+                                        .requestTimeout(SimulationTimeouts.REQUEST_TIMEOUT)
+                                        .maxEntryBytes(MAX_COMMAND_BYTES)
+                                        .commandVersion(releases::neededBy),
+                                world),
                 (process, client) -> cluster.calls().run(process, "RaftClient.close/0", client::close));
     }
 

@@ -1,0 +1,144 @@
+package dev.coracle;
+
+import dev.coracle.internal.access.FrameworkAccess;
+import dev.coracle.internal.access.GroupService;
+import dev.coracle.internal.command.ClientEnvironment;
+import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.world.World;
+import dev.coracle.node.StorageException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
+
+/** Forwards the calls of Coracle's own modules to the package-private methods of this package. */
+final class PackageAccess extends FrameworkAccess {
+    @Override
+    public <C, R extends @Nullable Object, S extends StateMachine<C, R>> Raft<C, R, S> start(
+            RaftBuilder<C, R, S> builder, World world) throws StartException, StorageException {
+        return builder.start(world);
+    }
+
+    @Override
+    public <C, R extends @Nullable Object, S extends StateMachine<C, R>> Raft<C, R, S> start(
+            RaftBuilder<C, R, S> builder, World world, StateMachine<C, R> observer)
+            throws StartException, StorageException {
+        return builder.start(world, observer);
+    }
+
+    @Override
+    public RaftHost start(RaftHostBuilder builder, World world) throws StartException, StorageException {
+        return builder.start(world);
+    }
+
+    @Override
+    public <C, R extends @Nullable Object> RaftClient<C, R> open(RaftClient.Builder<C, R> builder, World world) {
+        return builder.open(world);
+    }
+
+    @Override
+    public ClusterClient open(ClusterClient.Builder builder, World world) {
+        return builder.open(world);
+    }
+
+    @Override
+    public HostClient open(HostClient.Builder builder, World world) {
+        return builder.open(world);
+    }
+
+    @Override
+    public StoppedMember openMember(Path path, @Nullable LogStoreFactory logStore, World world)
+            throws StartException, StorageException {
+        return StoppedMember.open(path, logStore, world);
+    }
+
+    @Override
+    public StoppedHost openHost(Path path, World world) throws StartException, StorageException {
+        return StoppedHost.open(path, world);
+    }
+
+    @Override
+    public void restoreMember(
+            InputStream backup, Path path, StoreRevisions revisions, @Nullable LogStoreFactory logStore, World world)
+            throws StartException, IOException, StorageException {
+        StoppedMember.restore(backup, path, revisions, logStore, world);
+    }
+
+    @Override
+    public void restoreHost(Path path, StoreRevisions revisions, World world, StoppedHost.Source... sources)
+            throws StartException, IOException, StorageException {
+        StoppedHost.restore(path, revisions, world, sources);
+    }
+
+    @Override
+    public <C, R extends @Nullable Object, T extends @Nullable Object> CompletableFuture<T> call(
+            RaftClient<C, R> client,
+            C request,
+            DecidingStateMachine.Mode mode,
+            @Nullable Duration timeout,
+            Function<R, T> reader) {
+        return client.call(request, mode, timeout, reader);
+    }
+
+    @Override
+    public ClientEnvironment environment(RaftClient<?, ?> client) {
+        return client.environment();
+    }
+
+    @Override
+    public <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupType<C, R, S> serviceType(
+            String name,
+            Function<World, ? extends GroupService<C, R, S>> services,
+            Codec<C> commands,
+            Codec<R> results) {
+        return GroupType.ofService(name, services, commands, results);
+    }
+
+    @Override
+    public <C, R extends @Nullable Object, S extends StateMachine<C, R>> Optional<GroupService<C, R, S>> service(
+            RaftHost host, String name, GroupType<C, R, S> type) {
+        return host.service(name, type);
+    }
+
+    @Override
+    public <T> T attachment(RaftHostBuilder builder, Class<T> type, Supplier<T> factory) {
+        return builder.attachment(type, factory);
+    }
+
+    @Override
+    public RaftHostBuilder temporaryDirectory(RaftHostBuilder builder, Path directory) {
+        return builder.temporaryDirectory(directory);
+    }
+
+    @Override
+    public <C, R extends @Nullable Object, S extends StateMachine<C, R>> RaftBuilder<C, R, S> commandLevel(
+            RaftBuilder<C, R, S> builder, ToIntFunction<? super C> level) {
+        return builder.commandLevel(level);
+    }
+
+    @Override
+    public Optional<RequestObserver> requestObserver(RaftBuilder<?, ?, ?> builder) {
+        return builder.requestObserver();
+    }
+
+    @Override
+    public Optional<RequestObserver> requestObserver(RaftClient.Builder<?, ?> builder) {
+        return builder.requestObserver();
+    }
+
+    @Override
+    public Optional<RequestObserver> requestObserver(RaftHost host) {
+        return host.requestObserver();
+    }
+
+    @Override
+    public Duration requestTimeout(RaftClient.Builder<?, ?> builder) {
+        return builder.requestTimeout();
+    }
+}
