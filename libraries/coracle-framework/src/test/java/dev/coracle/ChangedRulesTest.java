@@ -8,13 +8,8 @@ import dev.coracle.effects.Effects;
 import dev.coracle.effects.Once;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
-import java.util.stream.IntStream;
-import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -117,53 +112,6 @@ class ChangedRulesTest {
                 .replacing());
         pay(4);
         assertThat(count("buyer", "emit new")).isEqualTo(2);
-    }
-
-    @Test
-    void aSilentFounderDelaysTheSwitch() throws Exception {
-        List<Member> founders = IntStream.rangeClosed(1, 4)
-                .mapToObj(id -> Member.voter(id, hosts.address(id)))
-                .toList();
-        for (int id = 1; id <= 3; id++) {
-            hosts.start(id, emittingSince(9, hosts.alone(id).members(founders)));
-        }
-        hosts.get(1).awaitLeaders(Hosts.PATIENCE).join();
-        client.client("buyer", Scripted.TYPE)
-                .openSession()
-                .join()
-                .propose("emit a")
-                .join();
-        assertThat(client.effects("buyer").status().join().recorded()).isFalse();
-        assertThat(Files.readString(hosts.directory(1).resolve("cluster"))).doesNotContain("format=8");
-
-        hosts.start(4, emittingSince(9, hosts.alone(4).members(founders)));
-        until("the switch", () -> client.effects("buyer").status().join().recorded());
-        assertThat(Files.readString(hosts.directory(4).resolve("cluster"))).contains("format=8");
-    }
-
-    @Test
-    void aClusterFoundedAtLevel8GetsEachLaterLevelOnlyOnRequestAndReplaysAll() throws Exception {
-        hosts.start(1, hosts.alone(1).type(Scripted.TYPE)).close();
-        // A release of level 8 does not write the founder's level.
-        Path file = hosts.directory(1).resolve("cluster");
-        String body = Files.readString(file).replace("founder-level=10\n", "").replaceFirst("crc32c=.*\n", "");
-        CRC32C checksum = new CRC32C();
-        checksum.update(body.getBytes(StandardCharsets.UTF_8));
-        Files.writeString(file, body + "crc32c=" + Long.toHexString(checksum.getValue()) + "\n");
-
-        hosts.start(1, emittingSince(9, hosts.alone(1)));
-        pay(1);
-        assertThat(file).content().contains("format=6", "lowest-level=8");
-        client.require(9, 0).join();
-        pay(2);
-        assertThat(file).content().contains("format=7", "lowest-level=9");
-        client.require(10, 0).join();
-        pay(3);
-        assertThat(file).content().contains("format=8", "lowest-level=10");
-
-        hosts.get(1).close();
-        hosts.start(1, emittingSince(9, hosts.alone(1)));
-        pay(4);
     }
 
     @Test

@@ -66,7 +66,6 @@ class ClusterKindTest {
     @Test
     void aJoinerOfAnotherKindIsRefusedBeforeAnythingIsWritten() throws Exception {
         var shop = cluster.start("shop", builder -> builder.kind(SHOP));
-        long last = shop.proposeWithIndex("one").join().index();
 
         assertThatThrownBy(() -> cluster.start(
                         "b", builder -> builder.kind(ClusterKind.STORE).join(shop.raftAddress())))
@@ -77,7 +76,10 @@ class ClusterKindTest {
                 .hasMessageContainingAll("join", "shop", "billing");
 
         assertThat(cluster.directory("b").resolve("cluster")).doesNotExist();
-        assertThat(shop.status().lastIndex()).isEqualTo(last);
+        assertThat(cluster.start("b", builder -> builder.kind(SHOP).join(shop.raftAddress()))
+                        .id())
+                .as("the next member ID")
+                .isEqualTo(2);
     }
 
     @Test

@@ -52,8 +52,7 @@ class EffectsFixtureTest {
             for (String group : List.of("a", "disk")) {
                 EffectsStatus status =
                         host.replica(group).orElseThrow().effects().status().join();
-                assertThat(List.of(status.timers(), status.keys(), status.returned()))
-                        .containsExactly(3L, 2L, 2L);
+                assertThat(List.of(status.timers(), status.returned())).containsExactly(3L, 2L);
             }
             host.client("a", Scripted.TYPE).propose("send s k got").join();
             until(

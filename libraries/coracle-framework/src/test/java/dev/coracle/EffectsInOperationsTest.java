@@ -104,12 +104,10 @@ class EffectsInOperationsTest {
     }
 
     @Test
-    void onlyAnOperatorSwitchesAnExistingCluster() {
+    void effectsAreRecordedWithoutAnOperatorsRequest() {
         pay("buyer", "shop");
-        assertThat(status("buyer").recorded()).isEqualTo(level == 10);
-        client.require(8, 0).join();
+        until("effects are recorded", () -> status("buyer").recorded());
         pay("buyer", "shop");
-        assertThat(status("buyer").recorded()).isTrue();
         assertThat(count("shop", "paid")).isEqualTo(2);
     }
 

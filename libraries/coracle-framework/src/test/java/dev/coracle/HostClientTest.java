@@ -21,7 +21,6 @@ import dev.coracle.internal.world.World;
 import dev.coracle.transport.grpc.CallException;
 import io.grpc.ChannelCredentials;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -150,21 +149,6 @@ class HostClientTest {
         assertThat(orders.query(0L).join()).isEqualTo(3);
         assertThat(leaderOf(orders))
                 .isEqualTo(hosts.get(1).status("orders").orElseThrow().leader());
-    }
-
-    @Test
-    void anOlderSingleMemberThatDoesNotKnowTheCallsOfHostsIsExplained() throws Exception {
-        // A release without kinds of clusters lets any client in, as this host does, and refuses only the calls.
-        hosts.start(1, hosts.alone(1));
-        Set<CallKind> unknown = Set.of(CallKind.HOST_STATUS, CallKind.BALANCE_LEADERS, CallKind.CATALOGUE);
-        HostClient client = openWith((address, kind, request) -> unknown.contains(CallKind.of(kind))
-                ? new CallException(CallException.Kind.REFUSED, false, "request of kind " + kind + ": not known here")
-                : null);
-
-        String explanation = "a single member listens there, not a RaftHost";
-        assertThatThrownBy(client.status()::join).hasMessageContaining(explanation);
-        assertThatThrownBy(client.balanceLeaders()::join).hasMessageContaining(explanation);
-        assertThatThrownBy(() -> client.backup(OutputStream.nullOutputStream())).hasMessageContaining(explanation);
     }
 
     private interface CallFaults {

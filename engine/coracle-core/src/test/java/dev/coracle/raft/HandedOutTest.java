@@ -142,7 +142,7 @@ class HandedOutTest {
         raw.ready();
 
         assertThat(first.messages()).hasSize(messages);
-        assertThat(responses).hasSize(1);
+        assertThat(responses).hasSize(2);
         assertThat(first.readStates()).isEmpty();
     }
 

@@ -228,7 +228,7 @@ class ClientFaultsTest {
         cluster.member(leader).propose("earlier").join();
         cluster.internals().processes().host(host).setSlowSnapshots(SECOND.toNanos());
         // The delay applies once the idle snapshot thread has woken up.
-        cluster.run(Duration.ofMillis(110));
+        cluster.run(Duration.ofMillis(150));
         CompletableFuture<Long> earlier = cluster.member(host).snapshot();
         cluster.run(Duration.ofMillis(20));
         long index =

@@ -131,7 +131,7 @@ class UpgradeTest {
         for (Proposer<Long, Long> way : List.<Proposer<Long, Long>>of(member(0), member(1), client, session)) {
             assertRefused(
                     way.propose(2L),
-                    "needs application version 2: member 2 has application version 1, member 3 has application version 0.");
+                    "version 2 need the support of every member, but member 2 has application version 1, member 3 has application version 0.");
             assertThat(way.propose(0L).join()).isZero();
         }
         assertRefused(member(1).proposeWithIndex(2L), "member 2 has");
