@@ -1,4 +1,4 @@
-package dev.coracle.internal.backup;
+package dev.coracle.internal.hosts.backup;
 
 import dev.coracle.StartException;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
