@@ -36,7 +36,7 @@ public final class BackupSummary {
         byte[] magic = in.readNBytes(Long.BYTES);
         in.unread(magic);
         try {
-            if (magic.length < Long.BYTES || ByteBuffer.wrap(magic).getLong() != HostBackupHeader.MAGIC) {
+            if (magic.length < Long.BYTES || ByteBuffer.wrap(magic).getLong() != GroupBackupFormat.HOST_MAGIC) {
                 return new BackupSummary(checkGroup(in), List.of());
             }
             List<String> groups = HostBackupHeader.read(in).groups();

@@ -8,6 +8,7 @@ import dev.coracle.internal.client.ClientRequestRouteProvider;
 import dev.coracle.internal.client.MemberAdminClient;
 import dev.coracle.internal.client.VersionRequirementClient;
 import dev.coracle.internal.effects.leader.OutboxAdminClient;
+import dev.coracle.internal.hosts.client.HostStatusClient;
 import dev.coracle.internal.membership.RemoveMemberTask;
 import dev.coracle.internal.membership.TransferLeadershipTask;
 import dev.coracle.internal.request.PendingRequestTracker;
@@ -261,7 +262,7 @@ public final class ClusterClient implements AutoCloseable {
      * @see RaftHost#canStop
      */
     public CompletableFuture<StopCheck> canStop(long id) {
-        return calls.canStop(id);
+        return new HostStatusClient(calls).canStop(id);
     }
 
     /**

@@ -15,6 +15,7 @@ import dev.coracle.internal.hosts.backup.BackupGroupFilter;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.client.GroupRouteCache;
 import dev.coracle.internal.hosts.client.HostBackupDownloader;
+import dev.coracle.internal.hosts.client.HostStatusClient;
 import dev.coracle.internal.hosts.client.HostedGroupAdminClient;
 import dev.coracle.internal.hosts.client.OnlineRestoreClient;
 import dev.coracle.internal.hosts.client.PlacementClient;
@@ -243,7 +244,7 @@ public final class HostClient implements AutoCloseable {
                 worker);
         rootRequests = new PendingRequestTracker(root, MAX_OPERATOR_BYTES, timeout);
         calls = new MemberAdminClient(root.cluster(), caller, worker, root, timeout);
-        groups = new GroupRouteCache(root, worker, builder.maxPendingBytes, timeout, builder.requestObserver);
+        groups = new GroupRouteCache(root, caller, worker, builder.maxPendingBytes, timeout, builder.requestObserver);
         administration = new HostedGroupAdminClient(calls, groups, caller);
         placement = new PlacementClient(calls);
         nonces = world.random()::nextLong;
@@ -431,7 +432,7 @@ public final class HostClient implements AutoCloseable {
      *     host refuses
      */
     public CompletableFuture<HostStatus> status() {
-        return calls.hostStatus();
+        return new HostStatusClient(calls).hostStatus();
     }
 
     /**
@@ -442,7 +443,7 @@ public final class HostClient implements AutoCloseable {
      *     respond or refuses
      */
     public CompletableFuture<HostStatus> status(Member host) {
-        return calls.hostStatus(host.address());
+        return new HostStatusClient(calls).hostStatus(host.address());
     }
 
     /**
@@ -520,7 +521,7 @@ public final class HostClient implements AutoCloseable {
      * @return a future that completes with the verdict, or fails with an {@link IOException} if no host responds
      */
     public CompletableFuture<StopCheck> canStop(long hostId) {
-        return calls.canStop(hostId);
+        return new HostStatusClient(calls).canStop(hostId);
     }
 
     /**

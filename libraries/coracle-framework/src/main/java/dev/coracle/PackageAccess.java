@@ -4,6 +4,7 @@ import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.access.GroupService;
 import dev.coracle.internal.command.ClientEnvironment;
 import dev.coracle.internal.extension.DecidingStateMachine;
+import dev.coracle.internal.hosts.client.StoreClientRouting;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
@@ -40,6 +41,11 @@ final class PackageAccess extends FrameworkAccess {
     @Override
     public <C, R extends @Nullable Object> RaftClient<C, R> open(RaftClient.Builder<C, R> builder, World world) {
         return builder.open(world);
+    }
+
+    @Override
+    public <C, R extends @Nullable Object> RaftClient<C, R> openToStore(RaftClient.Builder<C, R> builder, World world) {
+        return builder.open(world, new StoreClientRouting());
     }
 
     @Override

@@ -13,8 +13,7 @@ import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.command.SessionSequenceWindow;
 import dev.coracle.internal.effects.leader.OutboxAdminClient;
 import dev.coracle.internal.future.RequestPromise;
-import dev.coracle.internal.hosts.replicas.ReplicaCallHandler;
-import dev.coracle.internal.hosts.replicas.UncreatedReplicaPlaceholder;
+import dev.coracle.internal.member.MemberHandle;
 import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.membership.LeaveJointConsensusTask;
 import dev.coracle.internal.membership.RemoveMemberTask;
@@ -34,7 +33,6 @@ import java.io.OutputStream;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -86,23 +84,14 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
                 member -> ((Raft<?, ?, ?>) member).engineOrRoot().settings().insecure);
     }
 
-    // Exactly one of the next two fields is non-null.
-    private final @Nullable RaftMemberComponents<C, R, S> own;
-    private final @Nullable UncreatedReplicaPlaceholder<C, R, S> pending;
-
-    /** Whether this is a replica on a {@link RaftHost}, which then manages the group's membership. */
-    private final boolean hosted;
+    private final MemberHandle<C, R, S> member;
 
     Raft(RaftMemberComponents<C, R, S> engine, boolean hosted) {
-        this.own = engine;
-        this.pending = null;
-        this.hosted = hosted;
+        this(new MemberHandle.Started<>(engine, hosted));
     }
 
-    Raft(UncreatedReplicaPlaceholder<C, R, S> pending) {
-        this.own = null;
-        this.pending = pending;
-        this.hosted = true;
+    Raft(MemberHandle<C, R, S> member) {
+        this.member = member;
     }
 
     /**
@@ -595,7 +584,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         try (SnapshotStore.Source source = opened.source()) {
             GroupBackupFormat.write(opened.head(), source.data(), entries -> {}, out);
         }
-        if (!hosted) {
+        if (!member.isHosted()) {
             recordBackup(out);
         }
     }
@@ -664,7 +653,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * @return a future that completes when this member has stopped
      */
     public CompletableFuture<@Nullable Void> leave() {
-        return hosted
+        return member.isHosted()
                 ? refuseChange()
                 : engine().requests().withoutResult(reply -> engine().removal().leave(deadline(), reply));
     }
@@ -676,7 +665,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * @return a future that completes when the removal has been applied
      */
     public CompletableFuture<@Nullable Void> remove(long id) {
-        if (hosted) {
+        if (member.isHosted()) {
             return refuseChange();
         }
         return id == id() ? leave() : send(new RemoveMemberTask(id));
@@ -695,14 +684,13 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * @throws IllegalArgumentException if {@code changes} is empty
      */
     public CompletableFuture<@Nullable Void> change(MemberChanges changes) {
-        return hosted ? refuseChange() : send(changes.task());
+        return member.isHosted() ? refuseChange() : send(changes.task());
     }
 
     private CompletableFuture<@Nullable Void> refuseChange() {
         return engineOrRoot()
                 .requests()
-                .withoutResult(
-                        reply -> reply.failed(ReplyCallbackFactory.refused(ReplicaCallHandler.MEMBERS_FOLLOW_HOSTS)));
+                .withoutResult(reply -> reply.failed(ReplyCallbackFactory.refused(MemberHandle.MEMBERS_FOLLOW_HOSTS)));
     }
 
     /**
@@ -714,7 +702,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * callers share the future, and canceling or completing it has no effect.
      */
     public CompletableFuture<StopReason> stopped() {
-        return pending == null ? engine().stopped() : pending.stopped();
+        return member.stopped();
     }
 
     /**
@@ -745,20 +733,20 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * changes.
      */
     private @Nullable RaftMemberComponents<C, R, S> running() {
-        return pending == null ? own : pending.engine();
+        return member.engine();
     }
 
     RaftMemberComponents<C, R, S> engine() {
         RaftMemberComponents<C, R, S> engine = running();
         if (engine == null) {
-            throw Objects.requireNonNull(pending).notRunning();
+            throw member.notRunning();
         }
         return engine;
     }
 
     private RaftMemberComponents<?, ?, ?> engineOrRoot() {
         RaftMemberComponents<C, R, S> engine = running();
-        return engine == null ? Objects.requireNonNull(pending).root() : engine;
+        return engine == null ? member.root() : engine;
     }
 
     private Duration timeout() {
@@ -770,7 +758,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     }
 
     private <T extends @Nullable Object> CompletableFuture<T> notRunning() {
-        return CompletableFuture.<T>failedFuture(Objects.requireNonNull(pending).notRunning());
+        return CompletableFuture.<T>failedFuture(member.notRunning());
     }
 
     private <T extends @Nullable Object> CompletableFuture<T> request(

@@ -4,13 +4,13 @@ import dev.coracle.effects.Once;
 import dev.coracle.internal.application.ExceptionCatchingRequestObserver;
 import dev.coracle.internal.base.AddressValidator;
 import dev.coracle.internal.client.ClientRequestRouteProvider;
+import dev.coracle.internal.client.ClientRouting;
 import dev.coracle.internal.client.MemberAdminClient;
 import dev.coracle.internal.client.NullableResultCodec;
 import dev.coracle.internal.command.ClientEnvironment;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.SessionSequenceWindow;
 import dev.coracle.internal.extension.DecidingStateMachine;
-import dev.coracle.internal.hosts.client.StoreRpcCaller;
 import dev.coracle.internal.records.ClientSchema;
 import dev.coracle.internal.records.SchemaChanges;
 import dev.coracle.internal.request.PendingRequestTracker;
@@ -127,8 +127,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
 
         /**
          * Restricts the client to a cluster that runs the given {@linkplain RaftBuilder#kind kind of application}. The
-         * default matches any application except Coracle's key-value store. {@link ClusterKind#STORE} matches the
-         * store, whether it runs standalone or as a group on {@link RaftHost}s.
+         * default matches any application except Coracle's key-value store.
          */
         public Builder<C, R> kind(ClusterKind value) {
             kind = Objects.requireNonNull(value, "kind");
@@ -276,11 +275,15 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         }
 
         RaftClient<C, R> open(World world) {
+            return open(world, ClientRouting.SINGLE_GROUP);
+        }
+
+        RaftClient<C, R> open(World world, ClientRouting routing) {
             require(!addresses.isEmpty(), "addresses", "none", "must be given: set the address of at least one member");
             if (kind.equals(ClusterKind.STORE)) {
                 UnusedSettingsDetector.log(storeOverrides.warnings());
             }
-            return new RaftClient<>(this, world);
+            return new RaftClient<>(this, world, routing);
         }
     }
 
@@ -328,11 +331,9 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         this.consistency = consistency;
     }
 
-    private RaftClient(Builder<C, R> builder, World world) {
-        Function<String, Caller> callers = kind -> world.networks().caller(builder.credentials, kind);
-        Caller caller = builder.kind.equals(ClusterKind.STORE)
-                ? new StoreRpcCaller(callers)
-                : callers.apply(builder.kind.toString());
+    private RaftClient(Builder<C, R> builder, World world, ClientRouting routing) {
+        Caller caller =
+                routing.openCaller(kind -> world.networks().caller(builder.credentials, kind), builder.kind.toString());
         World.Worker worker = world.threads().worker("coracle-client");
         ClientRequestRouteProvider origin = new ClientRequestRouteProvider(
                 new ClientRequestRouteProvider.Options(
@@ -340,7 +341,8 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                 world,
                 caller,
                 worker,
-                ClientSchema.of(builder.commands, builder.results, builder.acceptedShapes));
+                ClientSchema.of(builder.commands, builder.results, builder.acceptedShapes),
+                routing);
         MemberAdminClient operatorCalls =
                 new MemberAdminClient(origin.cluster(), caller, worker, origin, builder.requestTimeout);
         administratorCheck = operatorCalls::checkAdministrator;

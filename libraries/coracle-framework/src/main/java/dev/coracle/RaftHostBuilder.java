@@ -5,11 +5,11 @@ import dev.coracle.effects.Publisher;
 import dev.coracle.effects.Topic;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.GroupNames;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.hosts.GroupDeclarations;
 import dev.coracle.internal.hosts.RunningHost;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogue;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
-import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.settings.ApplicationState;
 import dev.coracle.internal.settings.GroupTypeSettings;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -556,10 +556,10 @@ public final class RaftHostBuilder {
 
     private static void requireHostId(MemberConfiguration<?, ?, ?> host, String setting, long id) {
         host.require(
-                id == ReplicaMetadata.hostOf(id),
+                id == MemberIds.hostOf(id),
                 setting,
                 "the id " + Long.toUnsignedString(id),
-                "must be at most " + ReplicaMetadata.MAX_HOST_ID + " on a host");
+                "must be at most " + MemberIds.MAX_HOST_ID + " on a host");
     }
 
     private static MemberConfiguration<?, ?, ?> newReplica(

@@ -7,8 +7,8 @@ import dev.coracle.internal.backup.BackupHeader;
 import dev.coracle.internal.backup.ChecksummedLogRangeFinder;
 import dev.coracle.internal.backup.GroupBackupFormat;
 import dev.coracle.internal.backup.PostRestoreRevisionEntryBuilder;
-import dev.coracle.internal.backup.RestoredGroupLogWriter;
 import dev.coracle.internal.backup.RestoredLogSummary;
+import dev.coracle.internal.backup.RestoredTerms;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
@@ -504,8 +504,7 @@ public final class StoppedMember implements AutoCloseable {
      * cluster's first term.
      */
     private List<Entry> prepareChanges(long nowMillis) throws StorageException {
-        long term =
-                RestoredGroupLogWriter.firstTerm(Math.max(recovered.hardState().term(), last.term()), nowMillis);
+        long term = RestoredTerms.firstTerm(Math.max(recovered.hardState().term(), last.term()), nowMillis);
         List<Entry> entries = new ArrayList<>();
         Bytes details = ConfChangeContextCodec.encode(new MemberTable.Details(file.address(), file.incarnation()));
         for (ConfChangeV2 change : members.changesToKeepOnly(file.id(), details)) {

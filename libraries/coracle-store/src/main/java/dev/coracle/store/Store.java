@@ -191,7 +191,7 @@ public interface Store extends AutoCloseable {
             }
             builder.kind(ClusterKind.STORE).maxEntryBytes(Wire.MAX_ENTRY_BYTES).callbackExecutor(Runnable::run);
             RaftClient<Request, StoreResponse> opened =
-                    FrameworkAccess.get().open(builder, RunningStoreMember.reserved(actual));
+                    FrameworkAccess.get().openToStore(builder, RunningStoreMember.reserved(actual));
             return open(new RemoteStoreConnection(opened), observer, actual, opened::checkAdministrator);
         }
 

@@ -78,6 +78,10 @@ public abstract class FrameworkAccess {
     public abstract <C, R extends @Nullable Object> RaftClient<C, R> open(
             RaftClient.Builder<C, R> builder, World world);
 
+    /** Creates a client of the key-value store, which finds the store on plain members or on hosts. */
+    public abstract <C, R extends @Nullable Object> RaftClient<C, R> openToStore(
+            RaftClient.Builder<C, R> builder, World world);
+
     /** Creates an operator's client in the given runtime environment. */
     public abstract ClusterClient open(ClusterClient.Builder builder, World world);
 

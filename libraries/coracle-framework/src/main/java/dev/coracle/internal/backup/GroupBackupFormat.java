@@ -4,7 +4,6 @@ import dev.coracle.codec.CodecException;
 import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.hosts.backup.HostBackupHeader;
 import dev.coracle.internal.records.WriterSchema;
 import dev.coracle.internal.state.SkippedEntryFlag;
 import dev.coracle.node.StorageException;
@@ -34,6 +33,9 @@ import java.util.zip.CheckedOutputStream;
 public final class GroupBackupFormat {
     /** The magic number that starts a backup, which is "CoraBack" in ASCII. */
     public static final long MAGIC = 0x43_6f_72_61_42_61_63_6bL;
+
+    /** The magic number that starts a backup of several groups, which is "CoraHost" in ASCII. */
+    public static final long HOST_MAGIC = 0x43_6f_72_61_48_6f_73_74L;
 
     private static final int VERSION = 1;
 
@@ -157,7 +159,7 @@ public final class GroupBackupFormat {
             long magic = in.readLong();
             if (magic != MAGIC) {
                 throw new IOException(
-                        magic == HostBackupHeader.MAGIC
+                        magic == HOST_MAGIC
                                 ? "this is a backup of a host with its groups: restore it with StoppedHost.Source.host"
                                 : "this is not a cluster backup; if it is compressed or encrypted, undo that first");
             }

@@ -4,8 +4,6 @@ import dev.coracle.StartException;
 import dev.coracle.StoreRevisions;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
-import dev.coracle.internal.hosts.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.state.ChunkedSnapshotSection;
 import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.state.EntryEnvelope;
@@ -25,8 +23,8 @@ import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -82,9 +80,8 @@ public final class PostRestoreRevisionEntryBuilder {
      * Returns a new builder if the group is a key-value store and the restore should keep the store's revision numbers
      * small ({@code SMALL}). Returns null otherwise.
      */
-    public static @Nullable PostRestoreRevisionEntryBuilder ifWanted(
-            StoreRevisions revisions, ImmutableGroupProperties traits) {
-        return revisions == StoreRevisions.SMALL && traits.kind().equals(ApplicationKindCompatibility.STORE)
+    public static @Nullable PostRestoreRevisionEntryBuilder ifWanted(StoreRevisions revisions, String kind) {
+        return revisions == StoreRevisions.SMALL && kind.equals(ApplicationKindCompatibility.STORE)
                 ? new PostRestoreRevisionEntryBuilder(ApplicationKindCompatibility.STORE)
                 : null;
     }
@@ -93,10 +90,8 @@ public final class PostRestoreRevisionEntryBuilder {
      * Throws if the restore should keep revision numbers small ({@code SMALL}) but no group is a key-value store. Only
      * stores have revisions.
      */
-    public static void requireStore(StoreRevisions revisions, Collection<GroupDeclaration> groups)
-            throws StartException {
-        if (revisions == StoreRevisions.SMALL
-                && groups.stream().allMatch(group -> ifWanted(revisions, group.traits()) == null)) {
+    public static void requireStore(StoreRevisions revisions, Stream<String> kinds) throws StartException {
+        if (revisions == StoreRevisions.SMALL && kinds.allMatch(kind -> ifWanted(revisions, kind) == null)) {
             throw notOfStore();
         }
     }

@@ -12,7 +12,7 @@ public enum ReleasePolicy {
         return !publishes ? NONE : areNamed ? ALL : ORIGINALS;
     }
 
-    boolean releases(boolean isInactiveCopy) {
+    public boolean releases(boolean isInactiveCopy) {
         return this == ALL || (this == ORIGINALS && !isInactiveCopy);
     }
 }

@@ -6,9 +6,19 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 
 /** Helpers for formatting and sorting member IDs, which are unsigned 64-bit numbers. */
 public final class MemberIds {
+
+    /** The highest valid host ID. */
+    public static final long MAX_HOST_ID = 0xffff_ffffL;
+
+    /**
+     * Matches "node" followed by the member ID of a replica that was added after its group's creation. Such IDs have at
+     * least ten digits.
+     */
+    private static final Pattern MEMBER = Pattern.compile("\\bnode (\\d{10,18})\\b");
 
     private MemberIds() {}
 
@@ -49,5 +59,17 @@ public final class MemberIds {
         ids.addAll(configuration.learners());
         ids.addAll(configuration.learnersNext());
         return ids;
+    }
+
+    /**
+     * Replaces the member IDs in a message about a hosted group with host IDs, which are the IDs that operators know.
+     */
+    public static String namingHosts(String text) {
+        return MEMBER.matcher(text).replaceAll(member -> nameOf(hostOf(Long.parseLong(member.group(1)))));
+    }
+
+    /** Extracts the host ID from a replica's member ID. */
+    public static long hostOf(long memberId) {
+        return memberId & MAX_HOST_ID;
     }
 }

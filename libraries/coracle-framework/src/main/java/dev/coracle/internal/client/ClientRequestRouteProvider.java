@@ -4,10 +4,6 @@ import dev.coracle.Member;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.future.RequestPromise;
-import dev.coracle.internal.hosts.client.ClientGroupLocator;
-import dev.coracle.internal.hosts.client.GroupLocationResolver;
-import dev.coracle.internal.hosts.client.StoreLeaderLocator;
-import dev.coracle.internal.hosts.client.StoreRpcCaller;
 import dev.coracle.internal.records.ClientSchema;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RequestEntryPoint;
@@ -53,7 +49,6 @@ public final class ClientRequestRouteProvider implements RequestEntryPoint {
             @Nullable Executor callbackExecutor) {}
 
     public final MonitoredPeerRegistry peers;
-    public final GroupLocationResolver lookups;
     public final CallbackDispatcher callbacks;
 
     private final ClientClusterMembershipTracker cluster;
@@ -68,12 +63,17 @@ public final class ClientRequestRouteProvider implements RequestEntryPoint {
      * {@code worker}.
      */
     public ClientRequestRouteProvider(Options options, World world, Caller caller, World.Worker worker) {
-        this(options, world, caller, worker, ClientSchema.NONE);
+        this(options, world, caller, worker, ClientSchema.NONE, ClientRouting.SINGLE_GROUP);
     }
 
     /** Creates an instance that compares the given schema with each leader's. */
     public ClientRequestRouteProvider(
-            Options options, World world, Caller caller, World.Worker worker, ClientSchema schema) {
+            Options options,
+            World world,
+            Caller caller,
+            World.Worker worker,
+            ClientSchema schema,
+            ClientRouting routing) {
         this.caller = caller;
         this.worker = worker;
         Clock clock = world.clock();
@@ -88,16 +88,8 @@ public final class ClientRequestRouteProvider implements RequestEntryPoint {
         callbacks = new CallbackDispatcher(world.threads(), options.callbackExecutor);
         cluster = new ClientClusterMembershipTracker(options.seeds, options.clusterName, clock, caller, worker);
         peers = new MonitoredPeerRegistry(sender, caller);
-        lookups = new GroupLocationResolver(cluster, peers, caller, worker);
         RequestRetryQueue parked = new RequestRetryQueue();
-        LeaderLocator locator = new ClusterLeaderLocator(cluster, peers, worker, parked);
-        if (caller instanceof StoreRpcCaller store) {
-            store.follow(cluster);
-            locator = new StoreLeaderLocator(
-                    cluster,
-                    locator,
-                    new ClientGroupLocator(StoreLeaderLocator.GROUP, cluster, peers, lookups, parked));
-        }
+        LeaderLocator locator = routing.newLocator(cluster, peers, caller, worker, parked);
         route = new RemoteRequestRouter(
                 sender, locator, parked, ResultDecoder.AT_ONCE, RemoteRequestRouter.Limit.NONE, schema);
     }

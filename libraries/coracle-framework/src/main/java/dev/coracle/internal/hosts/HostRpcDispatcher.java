@@ -1,10 +1,10 @@
 package dev.coracle.internal.hosts;
 
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.member.GroupRpcDispatcher;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Failure;
@@ -74,9 +74,9 @@ final class HostRpcDispatcher implements CallHandler {
     static <T> Reply<T> answering(Responder responder, Function<T, byte[]> encoder) {
         return ReplyCallbackFactory.of(result -> responder.answer(encoder.apply(result)), failure -> {
             if (failure.certainty() == Failure.Certainty.UNKNOWN) {
-                responder.unknown(ReplicaMetadata.namingHosts(failure.text()));
+                responder.unknown(MemberIds.namingHosts(failure.text()));
             } else {
-                responder.refuse(ReplicaMetadata.namingHosts(failure.text()));
+                responder.refuse(MemberIds.namingHosts(failure.text()));
             }
         });
     }

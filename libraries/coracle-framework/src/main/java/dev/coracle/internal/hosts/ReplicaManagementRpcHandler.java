@@ -8,7 +8,6 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
-import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.client.GroupLocations;
 import dev.coracle.internal.hosts.replicas.LocalReplicaRegistry;
 import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
@@ -129,7 +128,7 @@ final class ReplicaManagementRpcHandler {
     private long leaderHost(String group) {
         ReplicaLifecycleManager lifecycle = replicas.lifecycle(group);
         RaftMemberComponents<?, ?, ?> running = lifecycle == null ? null : lifecycle.running();
-        return running == null ? 0 : ReplicaMetadata.hostOf(running.node().leader());
+        return running == null ? 0 : MemberIds.hostOf(running.node().leader());
     }
 
     private void status(Responder responder) {

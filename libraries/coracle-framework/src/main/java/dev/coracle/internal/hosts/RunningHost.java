@@ -21,6 +21,7 @@ import dev.coracle.internal.hosts.replicas.ReplicaStatusCollector;
 import dev.coracle.internal.hosts.replicas.ReplicaStatusSample;
 import dev.coracle.internal.hosts.root.ReplicaPlacementCoordinator;
 import dev.coracle.internal.hosts.status.HostStatusRpc;
+import dev.coracle.internal.hosts.status.HostStopEvaluator;
 import dev.coracle.internal.member.MemberResources;
 import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.member.RaftNodeStarter;
@@ -28,7 +29,6 @@ import dev.coracle.internal.process.ServerProcessComponents;
 import dev.coracle.internal.settings.GroupTypeSettings;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.status.MemberStatusRpc;
-import dev.coracle.internal.status.SafeStopEvaluator;
 import dev.coracle.internal.world.BlockingWaitUtils;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.Failure;
@@ -222,7 +222,7 @@ public final class RunningHost {
         RequestPromise<StopCheck> promise = root.callbacks().newUnguardedPromise();
         Reply<StopCheck> reply = root.requests().newRequest(promise, 0);
         root.reports().collect(resources.timing.requestDeadlineNanos(), ReplyCallbackFactory.onDone(reply, hosts -> {
-            var unused = SafeStopEvaluator.ofHost(
+            var unused = HostStopEvaluator.ofHost(
                             id, hosts, host -> groupsOf(host, root.requests().timeout()))
                     .thenAccept(reply::done);
         }));

@@ -4,9 +4,9 @@ import static dev.coracle.internal.status.JsonFields.unsigned;
 
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
 import dev.coracle.internal.directory.ClusterIdentityFile;
-import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.directory.HostDirectoryReader;
 import dev.coracle.internal.state.SnapshotHeader;
 import dev.coracle.internal.status.JsonFields;
@@ -182,7 +182,7 @@ public final class MetadataPrinter {
                 .map(id -> {
                     String address = file == null || raw
                             ? null
-                            : file.peers().get(found.group() == null ? id : ReplicaMetadata.hostOf(id));
+                            : file.peers().get(found.group() == null ? id : MemberIds.hostOf(id));
                     return Long.toUnsignedString(id) + (address == null ? "" : "@" + address);
                 })
                 .collect(Collectors.joining(" ", "[", "]"));

@@ -4,10 +4,10 @@ import dev.coracle.CommandRefusedException;
 import dev.coracle.RaftException;
 import dev.coracle.RequestObserver;
 import dev.coracle.internal.application.ApplicationCodeInvoker;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.future.RequestPromise;
-import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.node.text.Phrase;
@@ -231,7 +231,7 @@ public final class PendingRequestTracker {
      */
     private String textOf(Failure failure) {
         return origin.isHosted() && failure.kind() != Failure.Kind.COMMAND_REFUSED
-                ? ReplicaMetadata.namingHosts(failure.text())
+                ? MemberIds.namingHosts(failure.text())
                 : failure.text();
     }
 

@@ -3,8 +3,8 @@ package dev.coracle.internal.request;
 import dev.coracle.Member;
 import dev.coracle.RequestObserver;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.extension.DecidingStateMachine;
-import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +32,7 @@ public record RequestTraceFactory(@Nullable RequestObserver observer, String gro
         void onLeader(long id) {
             hasLeader = id != RawNode.NONE;
             if (hasLeader) {
-                trace.onLeader(hosted ? ReplicaMetadata.hostOf(id) : id);
+                trace.onLeader(hosted ? MemberIds.hostOf(id) : id);
             }
         }
 

@@ -1,6 +1,5 @@
 package dev.coracle.internal.rpc;
 
-import dev.coracle.internal.hosts.client.GroupLocations;
 import java.util.Arrays;
 
 /** The types of RPC that a member serves. The numbers are part of the wire format. See also {@link ReceiverIdCheck}. */
@@ -124,7 +123,7 @@ public enum CallKind {
     /** Asks which of the given members the receiver can reach. See {@code ReachabilityProbe}. */
     PROBE_MEMBERS(61, Role.MEMBER, Purpose.OPERATION),
 
-    /** Returns the {@link GroupLocations} that a host knows for the group names in the request. */
+    /** Returns the {@code GroupLocations} that a host knows for the group names in the request. */
     LOCATE(70, Role.CLIENT, Purpose.OPERATION),
 
     /** Returns a host's {@code HostStatus}. */

@@ -9,6 +9,7 @@ import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.StopCheck;
 import dev.coracle.internal.hosts.status.HostStatusRpc;
+import dev.coracle.internal.hosts.status.HostStopEvaluator;
 import dev.coracle.node.Vitals;
 import java.io.IOException;
 import java.time.Duration;
@@ -98,7 +99,7 @@ class SafeStopEvaluatorTest {
     private StopCheck check(long id) {
         List<MemberReport> hosts =
                 ALL.stream().map(host -> member(host, Member.Role.VOTER)).toList();
-        return SafeStopEvaluator.ofHost(
+        return HostStopEvaluator.ofHost(
                         id,
                         hosts,
                         host -> replicas.containsKey(host.id())

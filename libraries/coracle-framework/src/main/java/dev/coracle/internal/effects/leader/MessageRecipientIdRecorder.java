@@ -3,14 +3,13 @@ package dev.coracle.internal.effects.leader;
 import dev.coracle.effects.EffectId;
 import dev.coracle.internal.base.GroupNames;
 import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.effects.leader.CatalogueView.Group;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
 import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.MessagePayload;
 import dev.coracle.internal.effects.state.OutboxQueueId;
 import dev.coracle.internal.effects.state.RecipientNameBinding;
-import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
-import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.node.Reply;
 import java.util.List;
@@ -68,9 +67,9 @@ public final class MessageRecipientIdRecorder {
     @Nullable
     Target targetOf(OutboxQueueId address) {
         String name = address.name();
-        GroupCatalogueState catalogue = recipients.catalogue();
-        GroupMetadata first = catalogue.first(GroupNames.setOf(name));
-        GroupMetadata group = catalogue.group(name);
+        CatalogueView catalogue = recipients.catalogue();
+        Group first = catalogue.first(GroupNames.setOf(name));
+        Group group = catalogue.group(name);
         RecipientNameBinding binding =
                 Objects.requireNonNullElse(state.bindingOf(GroupNames.setOf(name)), RecipientNameBinding.NONE);
         if (first == null
@@ -89,8 +88,8 @@ public final class MessageRecipientIdRecorder {
         return isCurrent(group, cluster, recipients.catalogue());
     }
 
-    private static boolean isCurrent(String group, long cluster, GroupCatalogueState catalogue) {
-        GroupMetadata metadata = catalogue.group(group);
+    private static boolean isCurrent(String group, long cluster, CatalogueView catalogue) {
+        Group metadata = catalogue.group(group);
         return metadata != null && metadata.clusterId() == cluster;
     }
 
@@ -126,7 +125,7 @@ public final class MessageRecipientIdRecorder {
      */
     private boolean mayHaveMissedDeletion(String name) {
         RecipientNameBinding binding = state.bindingOf(name);
-        GroupMetadata first = recipients.catalogue().first(name);
+        Group first = recipients.catalogue().first(name);
         return state.mayHaveAbandoned()
                 && recipients.isCreatedAtRunTime(name, "")
                 && first != null
@@ -134,7 +133,7 @@ public final class MessageRecipientIdRecorder {
     }
 
     private void correct(String name, long deadlineNanos, Reply<?> reply, Runnable next) {
-        GroupCatalogueState catalogue = recipients.catalogue();
+        CatalogueView catalogue = recipients.catalogue();
         EffectLogEntry entry = catalogue.has(name) ? correction(name, catalogue) : null;
         if (entry == null) {
             next.run();
@@ -164,8 +163,8 @@ public final class MessageRecipientIdRecorder {
      */
     void update(EffectState.Batch batch, Reply<DeliveryReceipt> reply) {
         String name = GroupNames.setOf(batch.address().name());
-        GroupCatalogueState known = recipients.catalogue();
-        GroupMetadata first = known.first(name);
+        CatalogueView known = recipients.catalogue();
+        Group first = known.first(name);
         if (batch.address().kind() == OutboxQueueId.Kind.GROUP && !batch.acceptsGap() && awaitsRestore(name, known)) {
             reply.failed(ReplyCallbackFactory.refused(MessageGapTracker.RECIPIENT_GONE));
             return;
@@ -192,8 +191,8 @@ public final class MessageRecipientIdRecorder {
                 }));
     }
 
-    private boolean isGone(String name, EffectState.Batch batch, GroupCatalogueState current) {
-        return current.deletions().declared().contains(name)
+    private boolean isGone(String name, EffectState.Batch batch, CatalogueView current) {
+        return current.isDeletedDeclaration(name)
                 || recipients.isCreatedAtRunTime(
                         name, MessagePayload.typeOf(batch.items().get(0).payload()));
     }
@@ -210,9 +209,9 @@ public final class MessageRecipientIdRecorder {
      * Returns the log entry that updates this group's record of a recipient to match the cluster's catalogue of groups.
      * Returns null if the record is already correct, or if the given catalogue is too stale to decide.
      */
-    private @Nullable EffectLogEntry correction(String name, GroupCatalogueState catalogue) {
+    private @Nullable EffectLogEntry correction(String name, CatalogueView catalogue) {
         RecipientNameBinding binding = state.bindingOf(name);
-        GroupMetadata first = catalogue.first(name);
+        Group first = catalogue.first(name);
         if (binding != null && isOfEarlierHosts(binding, first, catalogue)) {
             return new EffectLogEntry.Bind(
                     name, 0, new RecipientNameBinding(~binding.cluster(), binding.group(), binding.senderCluster()));
@@ -223,7 +222,7 @@ public final class MessageRecipientIdRecorder {
         if (first == null) {
             return null;
         }
-        int shards = catalogue.shards().getOrDefault(name, 0);
+        int shards = catalogue.shardCount(name);
         boolean isCurrent = binding != null
                 && binding.cluster() == recipients.clusterId()
                 && (binding.group() > first.id() || binding.equals(bindingTo(first)));
@@ -236,14 +235,13 @@ public final class MessageRecipientIdRecorder {
      * assigns group IDs from the beginning, so an old binding is recognized by a group ID that is too high for the
      * current catalogue.
      */
-    private boolean isOfEarlierHosts(
-            RecipientNameBinding binding, @Nullable GroupMetadata first, GroupCatalogueState catalogue) {
+    private boolean isOfEarlierHosts(RecipientNameBinding binding, @Nullable Group first, CatalogueView catalogue) {
         return binding.cluster() == recipients.clusterId()
                 && binding.senderCluster() != ownCluster
                 && (first == null ? binding.group() >= catalogue.nextGroup() : binding.group() > first.id());
     }
 
-    private RecipientNameBinding bindingTo(GroupMetadata first) {
+    private RecipientNameBinding bindingTo(Group first) {
         return new RecipientNameBinding(recipients.clusterId(), first.id(), ownCluster);
     }
 
@@ -251,13 +249,13 @@ public final class MessageRecipientIdRecorder {
      * Returns whether a binding, which maps a recipient's name to a group ID, may date from before this group was
      * restored or recovered.
      */
-    private boolean isInherited(RecipientNameBinding binding, GroupCatalogueState catalogue) {
+    private boolean isInherited(RecipientNameBinding binding, CatalogueView catalogue) {
         return binding.equals(RecipientNameBinding.NONE)
                 ? isRestored(catalogue.group(state.origin().group()))
                 : binding.senderCluster() != ownCluster;
     }
 
-    private static boolean isRestored(@Nullable GroupMetadata group) {
+    private static boolean isRestored(@Nullable Group group) {
         return group != null && group.isRestored();
     }
 
@@ -266,10 +264,10 @@ public final class MessageRecipientIdRecorder {
      * recipient were restored from backups, the restored recipient counts as the original one, because the two may come
      * from the same backup. If they do not, the recipient detects a gap in the messages.
      */
-    private boolean hasLostRecipient(String name, RecipientNameBinding binding, GroupCatalogueState catalogue) {
-        GroupMetadata first = catalogue.first(name);
+    private boolean hasLostRecipient(String name, RecipientNameBinding binding, CatalogueView catalogue) {
+        Group first = catalogue.first(name);
         if (binding.equals(RecipientNameBinding.NONE)) {
-            return first == null && catalogue.deletions().declared().contains(name);
+            return first == null && catalogue.isDeletedDeclaration(name);
         } else if (binding.cluster() != recipients.clusterId()) {
             return first == null;
         } else if (first == null) {
@@ -283,7 +281,7 @@ public final class MessageRecipientIdRecorder {
         return first.id() > binding.group() && !(isInherited(binding, catalogue) && (isRestored(first) || isOwnSet));
     }
 
-    private boolean awaitsRestore(String name, GroupCatalogueState catalogue) {
+    private boolean awaitsRestore(String name, CatalogueView catalogue) {
         RecipientNameBinding binding = state.bindingOf(name);
         return binding != null && isInherited(binding, catalogue) && hasLostRecipient(name, binding, catalogue);
     }
@@ -294,7 +292,7 @@ public final class MessageRecipientIdRecorder {
      * recipients. Thread-safe.
      */
     public boolean hasSwept(long deleted) {
-        GroupCatalogueState catalogue = recipients.catalogue();
+        CatalogueView catalogue = recipients.catalogue();
         return catalogue.deleted() >= deleted
                 && state.recipients().stream().noneMatch(name -> {
                     RecipientNameBinding binding = state.bindingOf(name);
@@ -309,7 +307,7 @@ public final class MessageRecipientIdRecorder {
      * and a new group took the same name, the first message to the new group would be returned as undeliverable.
      */
     void sweep(Runnable again) {
-        GroupCatalogueState catalogue = recipients.catalogue();
+        CatalogueView catalogue = recipients.catalogue();
         if (sweeping || swept == catalogue.deleted() || !recipients.mayBeDeleted()) {
             return;
         }

@@ -1,7 +1,5 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
-import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
@@ -19,15 +17,15 @@ public interface MessageRecipientLookup {
     }
 
     /** Returns this host's current view of the catalogue, which may be stale. */
-    default GroupCatalogueState catalogue() {
-        return GroupCatalogueState.EMPTY;
+    default CatalogueView catalogue() {
+        return CatalogueView.NONE;
     }
 
     /**
      * Completes {@code reply} with the up-to-date catalogue of groups. Fails {@code reply} if a majority of the hosts
      * cannot be reached.
      */
-    default void catchUp(Reply<GroupCatalogueState> reply) {
+    default void catchUp(Reply<CatalogueView> reply) {
         reply.done(catalogue());
     }
 
@@ -46,8 +44,8 @@ public interface MessageRecipientLookup {
         return false;
     }
 
-    /** Returns the route to a group, or null if this host does not know the group. */
-    default @Nullable LeaderRequestRouter routeTo(GroupMetadata group) {
+    /** Returns the route to a group from {@link #catalogue}, or null if this host does not know the group. */
+    default @Nullable LeaderRequestRouter routeTo(CatalogueView.Group group) {
         return null;
     }
 }

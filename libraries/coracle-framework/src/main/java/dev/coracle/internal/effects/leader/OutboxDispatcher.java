@@ -1,13 +1,13 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.effects.EffectId;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
 import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.MessagePayload;
 import dev.coracle.internal.effects.state.OutboxQueueId;
 import dev.coracle.internal.effects.state.PendingEffect;
-import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.node.Failure;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -154,7 +154,7 @@ public final class OutboxDispatcher {
         String problem = MessagePayload.shortened(
                         address.kind() == OutboxQueueId.Kind.TOPIC
                                 ? failure.text()
-                                : ReplicaMetadata.namingHosts(failure.text()))
+                                : MemberIds.namingHosts(failure.text()))
                 .replaceAll("\\p{Cc}", " ");
         if (isHeld(problem)) {
             lastHeldMillis = proposals.clock().estimateMillis();

@@ -1,6 +1,7 @@
 package dev.coracle.internal.hosts.backup;
 
 import dev.coracle.effects.EffectId;
+import dev.coracle.internal.backup.AppliedEntryReader;
 import dev.coracle.internal.backup.BackupSource;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.effects.leader.MessageRecipientIdRecorder;
@@ -13,9 +14,6 @@ import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.state.LogRetentionHolds;
 import dev.coracle.node.Reply;
-import dev.coracle.node.StorageException;
-import dev.coracle.raft.Entry;
-import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
 
@@ -34,17 +32,10 @@ public record ConsistentBackupSource(
         OutboxAdminRequestHandler control,
         LeaderRequestRouter route,
         DeferredRaftNodeReference node,
-        Log log,
+        AppliedEntryReader log,
         MessageRecipientIdRecorder addresses,
         Supplier<CompatibilityVersion> required,
         Runnable releaseFiles) {
-    /**
-     * Reads applied entries in the range [low, high). Returns an empty list if the entries are no longer in the log.
-     */
-    public interface Log {
-        List<Entry> read(long low, long high, long maxBytes) throws StorageException;
-    }
-
     /**
      * Proposes a barrier entry, which marks where a backup of several groups ends in this group's log. {@code mark} is
      * the backup's barrier number. The entry changes nothing if the group has never used effects. Completes {@code

@@ -30,9 +30,6 @@ import java.util.zip.CRC32C;
  * @param groups the names of the groups whose backups follow, in that order
  */
 public record HostBackupHeader(List<GroupDeclaration> declarations, List<String> groups) {
-    /** The magic number that starts a backup of several groups, which is "CoraHost" in ASCII. */
-    public static final long MAGIC = 0x43_6f_72_61_48_6f_73_74L;
-
     /**
      * The advice that is added to the error message when one group cannot be backed up. It explains how to back up only
      * the other groups.
@@ -84,7 +81,7 @@ public record HostBackupHeader(List<GroupDeclaration> declarations, List<String>
         groups.forEach(fields::text);
         byte[] bytes = fields.toByteArray();
         DataOutputStream out = new DataOutputStream(target);
-        out.writeLong(MAGIC);
+        out.writeLong(GroupBackupFormat.HOST_MAGIC);
         out.writeInt(VERSION);
         GroupBackupFormat.writePiece(bytes, out);
         out.writeInt(checksum(bytes));
@@ -98,7 +95,7 @@ public record HostBackupHeader(List<GroupDeclaration> declarations, List<String>
     public static HostBackupHeader read(InputStream source) throws IOException {
         DataInputStream in = new DataInputStream(source);
         long magic = in.readLong();
-        if (magic != MAGIC) {
+        if (magic != GroupBackupFormat.HOST_MAGIC) {
             throw new IOException(
                     magic == GroupBackupFormat.MAGIC
                             ? "this is the backup of a single group: restore it with Source.group, which names it"

@@ -8,7 +8,6 @@ import dev.coracle.internal.backup.ChecksummedLogRangeFinder;
 import dev.coracle.internal.backup.GroupBackupFormat;
 import dev.coracle.internal.backup.PostRestoreRevisionEntryBuilder;
 import dev.coracle.internal.backup.ReleasePolicy;
-import dev.coracle.internal.backup.RestoredGroupLogWriter;
 import dev.coracle.internal.backup.RestoredLogSummary;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.MemberIds;
@@ -24,7 +23,6 @@ import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.catalogue.ImmutableGroupProperties;
-import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.state.ClientSessionTable;
 import dev.coracle.internal.state.ConfChangeContextCodec;
@@ -149,7 +147,7 @@ public final class HostBackupRestorer {
         GroupBackupFormat.Reader first =
                 new GroupBackupFormat.Reader(streams.values().iterator().next());
         BackupHeader origin = first.head();
-        long id = Math.max(1, ReplicaMetadata.hostOf(origin.id()));
+        long id = Math.max(1, MemberIds.hostOf(origin.id()));
         GroupCatalogueCommand.Declare declare = new GroupCatalogueCommand.Declare(
                 List.copyOf(declarations.values()), world.random().nextLong());
         GroupCatalogue catalogue = new GroupCatalogue();
@@ -226,7 +224,7 @@ public final class HostBackupRestorer {
         }
         BackupHeader origin = heads.get(0);
         long clusterId = ClusterIds.restored(world.random().nextLong());
-        long id = Math.max(1, ReplicaMetadata.hostOf(origin.id()));
+        long id = Math.max(1, MemberIds.hostOf(origin.id()));
         try (DataDirectory directory = DataDirectory.openForHost(world.disk(), path)) {
             directory.beginRestore();
             try (HostStorage files = openFiles(path)) {
@@ -281,7 +279,10 @@ public final class HostBackupRestorer {
                             + GroupCatalogueState.MAX_REPLICAS
                             + ". Use `cluster restore --without-groups`, let enough hosts join, and restore into the running cluster");
         }
-        PostRestoreRevisionEntryBuilder.requireStore(revisions, declarations.values());
+        PostRestoreRevisionEntryBuilder.requireStore(
+                revisions,
+                declarations.values().stream()
+                        .map(declaration -> declaration.traits().kind()));
         for (GroupDeclaration declared : declarations.values()) {
             List<String> missing = new ArrayList<>(declared.groupNames());
             missing.removeAll(streams.keySet());
@@ -310,7 +311,7 @@ public final class HostBackupRestorer {
             SnapshotStore snapshots = CheckpointSnapshotStore.forStreams(
                     new CheckpointDirectories(world.disk(), files.snapshotFiles(key)));
             makeRoom(log, 0);
-            PostRestoreRevisionEntryBuilder small = PostRestoreRevisionEntryBuilder.ifWanted(revisions, traits);
+            PostRestoreRevisionEntryBuilder small = PostRestoreRevisionEntryBuilder.ifWanted(revisions, traits.kind());
             ChecksummedLogRangeFinder agreed = new ChecksummedLogRangeFinder();
             GroupBackupFormat.EntrySink entries = entry -> commit(log, agreed.take(entry));
             RestoredGroupLogWriter group =

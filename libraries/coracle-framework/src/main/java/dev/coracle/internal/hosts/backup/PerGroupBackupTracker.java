@@ -5,6 +5,7 @@ import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.internal.backup.BackupHeader;
 import dev.coracle.internal.backup.GroupBackupFormat;
 import dev.coracle.internal.backup.SnapshotDownloadStream;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
@@ -52,7 +53,7 @@ final class PerGroupBackupTracker implements AutoCloseable {
             GroupMetadata metadata = catalogue.group(group);
             ReplicaMetadata replica = metadata == null || metadata.clusterId() != clusterId
                     ? null
-                    : metadata.replicaOn(ReplicaMetadata.hostOf(memberId));
+                    : metadata.replicaOn(MemberIds.hostOf(memberId));
             return replica != null && replica.memberId() == memberId ? replica : null;
         }
     }
@@ -276,7 +277,7 @@ final class PerGroupBackupTracker implements AutoCloseable {
     private static IOException failed(String group, Exception cause) {
         return new IOException(
                 "the backup of group \"" + group + "\" failed: "
-                        + ReplicaMetadata.namingHosts(String.valueOf(cause.getMessage())) + ". "
+                        + MemberIds.namingHosts(String.valueOf(cause.getMessage())) + ". "
                         + HostBackupHeader.LEAVE_OUT,
                 cause);
     }

@@ -1,11 +1,14 @@
 package dev.coracle.internal.hosts.backup;
 
 import dev.coracle.StartException;
+import dev.coracle.internal.backup.GroupBackupFormat;
+import dev.coracle.internal.backup.ReleasePolicy;
+import dev.coracle.internal.backup.RestoredLogSummary;
+import dev.coracle.internal.backup.RestoredTerms;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.directory.MembershipLogReplayer;
 import dev.coracle.internal.effects.state.EffectLogEntry;
-import dev.coracle.internal.hosts.backup.HostBackupRestorer;
 import dev.coracle.internal.hosts.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.state.CoracleLogFormat;
@@ -34,22 +37,6 @@ import java.util.List;
  */
 public record RestoredGroupLogWriter(long id, GroupBackupFormat.EntrySink log) {
     private static final long READ_BYTES = 1 << 20;
-
-    /**
-     * The margin by which a restored cluster's first term exceeds the old cluster's last known term, in case that
-     * cluster held further elections. The margin is small because a later restore may use the time in milliseconds as
-     * its first term, which must exceed all earlier terms.
-     */
-    private static final long TERM_MARGIN = 100;
-
-    /**
-     * Returns the first term of a restored or recovered cluster. The term is at least the current time in milliseconds.
-     * It therefore exceeds even unknown terms of the old cluster, because terms grow more slowly than one per
-     * millisecond.
-     */
-    public static long firstTerm(long knownTerm, long nowMillis) {
-        return Math.max(knownTerm + TERM_MARGIN, nowMillis);
-    }
 
     /**
      * Copies the snapshot and the log entries from a group's backup to the restored replica.
@@ -92,7 +79,7 @@ public record RestoredGroupLogWriter(long id, GroupBackupFormat.EntrySink log) {
      */
     public EntryId found(EntryId last, long lowestTerm, Bytes details, CompatibilityVersion required)
             throws IOException, StorageException {
-        long term = firstTerm(last.term(), lowestTerm);
+        long term = RestoredTerms.firstTerm(last.term(), lowestTerm);
         log.accept(entry(term, last.index() + 1, MembershipLogReplayer.change(ConfChangeType.ADD_NODE, id, details)));
         log.accept(new Entry(
                 term, last.index() + 2, EntryType.NORMAL, new EntryEnvelope.RequireVersion(required).encode()));

@@ -3,6 +3,7 @@ package dev.coracle.internal.hosts.catalogue;
 import dev.coracle.Codec;
 import dev.coracle.StateMachine;
 import dev.coracle.internal.base.GroupNames;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Create;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Delete;
@@ -145,8 +146,7 @@ public final class GroupCatalogue implements StateMachine<GroupCatalogueCommand,
                     "groups: " + before.groups().size() + " exist and " + added + " more are declared, but a host runs"
                             + " at most " + GroupCatalogueState.MAX_REPLICAS + "; declare fewer groups or shards";
         } else if (refusal == null && before.hosts().isEmpty()) {
-            refusal = "no voter has an id of at most " + ReplicaMetadata.MAX_HOST_ID
-                    + ", which a host needs to run groups";
+            refusal = "no voter has an id of at most " + MemberIds.MAX_HOST_ID + ", which a host needs to run groups";
         } else if (refusal == null && areOnVoters(layouts) && hasRoom(next)) {
             // The planned replica placement is still valid, so create the groups. If it were outdated, the host that
             // declared the groups would have to try again later.
@@ -243,7 +243,7 @@ public final class GroupCatalogue implements StateMachine<GroupCatalogueCommand,
      */
     public void follow(ConfState configuration) {
         List<Long> voters = configuration.voters().stream()
-                .filter(id -> id == ReplicaMetadata.hostOf(id))
+                .filter(id -> id == MemberIds.hostOf(id))
                 .sorted()
                 .toList();
         if (!voters.equals(state.hosts())) {

@@ -4,6 +4,7 @@ import dev.coracle.internal.base.GroupNames;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.effects.leader.CatalogueView;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
@@ -34,7 +35,8 @@ public record GroupCatalogueState(
         long nextGroup,
         long nextKey,
         boolean paused,
-        DeletedGroupRecords deletions) {
+        DeletedGroupRecords deletions)
+        implements CatalogueView {
     /** The maximum number of groups, excluding the root group and including groups whose deletion is pending. */
     public static final int MAX_GROUPS = 2048;
 
@@ -109,6 +111,7 @@ public record GroupCatalogueState(
     }
 
     /** Returns the group with a name such as {@code orders} or {@code carts/7}, or null if there is none. */
+    @Override
     public @Nullable GroupMetadata group(String name) {
         return groups.get(name);
     }
@@ -155,6 +158,7 @@ public record GroupCatalogueState(
      * Returns the group with the given name, or the first shard of the shard set with that name, or null if there is
      * neither.
      */
+    @Override
     public @Nullable GroupMetadata first(String name) {
         return groups.get(shards.containsKey(name) ? GroupNames.shard(name, 0) : name);
     }
@@ -176,6 +180,7 @@ public record GroupCatalogueState(
     }
 
     /** Returns the number of groups that have ever been deleted. */
+    @Override
     public long deleted() {
         return nextGroup - 1 - groups.size();
     }
@@ -200,8 +205,19 @@ public record GroupCatalogueState(
     }
 
     /** Returns whether a group or a shard set has the given name. */
+    @Override
     public boolean has(String name) {
         return groups.containsKey(name) || shards.containsKey(name);
+    }
+
+    @Override
+    public int shardCount(String name) {
+        return shards.getOrDefault(name, 0);
+    }
+
+    @Override
+    public boolean isDeletedDeclaration(String name) {
+        return deletions.declared().contains(name);
     }
 
     /**

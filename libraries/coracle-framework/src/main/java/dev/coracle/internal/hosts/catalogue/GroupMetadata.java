@@ -1,8 +1,10 @@
 package dev.coracle.internal.hosts.catalogue;
 
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.effects.leader.CatalogueView;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +32,8 @@ public record GroupMetadata(
         List<ReplicaMetadata> replicas,
         @Nullable ReplicaAssignment assignment,
         boolean created,
-        @Nullable RestoreSourceReplica seed) {
+        @Nullable RestoreSourceReplica seed)
+        implements CatalogueView.Group {
     // The flag bits in the first byte of a group's encoded metadata.
     private static final int ASSIGNED = 1;
     private static final int CREATED = 2;
@@ -145,16 +148,16 @@ public record GroupMetadata(
     /** Returns the ID of the host that should lead the group, or 0 if all replicas are leaving. */
     public long leaderHost() {
         List<Long> order = leaderOrder();
-        return order.isEmpty() ? 0 : ReplicaMetadata.hostOf(order.get(0));
+        return order.isEmpty() ? 0 : MemberIds.hostOf(order.get(0));
     }
 
     /**
      * Rewrites an error or warning message for operators, who know only host IDs: replaces each of this group's member
-     * IDs with the ID of that member's host. Unlike {@link ReplicaMetadata#namingHosts}, this method also replaces IDs
+     * IDs with the ID of that member's host. Unlike {@link MemberIds#namingHosts}, this method also replaces IDs
      * that do not follow the word "node".
      */
     public String namingHosts(String text) {
-        String named = ReplicaMetadata.namingHosts(text);
+        String named = MemberIds.namingHosts(text);
         for (ReplicaMetadata replica : replicas) {
             if (replica.memberId() != replica.host()) {
                 named = named.replaceAll("\\b" + replica.memberId() + "\\b", Long.toString(replica.host()));
@@ -233,6 +236,7 @@ public record GroupMetadata(
     /**
      * Returns whether the group was restored from a backup into a running cluster, or rebuilt from a surviving replica.
      */
+    @Override
     public boolean isRestored() {
         return firstMembers.isEmpty();
     }

@@ -1,6 +1,7 @@
 package dev.coracle.internal.hosts.catalogue;
 
 import dev.coracle.internal.base.GroupNames;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -21,13 +22,13 @@ public record GroupRestorePlan(
         if (!GroupNames.isGroup(group)
                 || replicas < 0
                 || replicas > GroupCatalogueState.MAX_HOSTS
-                || ReplicaMetadata.hostOf(memberId) == 0) {
+                || MemberIds.hostOf(memberId) == 0) {
             throw new IllegalArgumentException("founding: its group, host or number of replicas is invalid");
         }
     }
 
     public long host() {
-        return ReplicaMetadata.hostOf(memberId);
+        return MemberIds.hostOf(memberId);
     }
 
     int additions() {

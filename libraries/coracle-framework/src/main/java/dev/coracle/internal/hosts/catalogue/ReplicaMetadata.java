@@ -4,7 +4,6 @@ import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import java.util.regex.Pattern;
 
 /**
  * One replica that the cluster's catalogue of groups has placed on a host.
@@ -17,29 +16,8 @@ import java.util.regex.Pattern;
  *     disappears from the catalogue.
  */
 public record ReplicaMetadata(long memberId, long key, boolean leaving) {
-    /** The highest valid host ID. */
-    public static final long MAX_HOST_ID = 0xffff_ffffL;
-
-    /**
-     * Matches "node" followed by the member ID of a replica that was added after its group's creation. Such IDs have at
-     * least ten digits.
-     */
-    private static final Pattern MEMBER = Pattern.compile("\\bnode (\\d{10,18})\\b");
-
-    /**
-     * Replaces the member IDs in a message about a hosted group with host IDs, which are the IDs that operators know.
-     */
-    public static String namingHosts(String text) {
-        return MEMBER.matcher(text).replaceAll(member -> MemberIds.nameOf(hostOf(Long.parseLong(member.group(1)))));
-    }
-
-    /** Extracts the host ID from a replica's member ID. */
-    public static long hostOf(long memberId) {
-        return memberId & MAX_HOST_ID;
-    }
-
     public long host() {
-        return hostOf(memberId);
+        return MemberIds.hostOf(memberId);
     }
 
     void write(ByteWriter out) {

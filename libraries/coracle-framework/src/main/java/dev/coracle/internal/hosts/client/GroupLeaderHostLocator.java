@@ -1,5 +1,6 @@
 package dev.coracle.internal.hosts.client;
 
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
@@ -111,7 +112,7 @@ public abstract class GroupLeaderHostLocator implements LeaderLocator {
 
     @Override
     public final boolean knowsLeader(long memberId) {
-        long host = ReplicaMetadata.hostOf(memberId);
+        long host = MemberIds.hostOf(memberId);
         MonitoredPeer peer = host == leader() ? peer(host) : null;
         return peer != null && !peer.isDown();
     }
@@ -228,7 +229,7 @@ public abstract class GroupLeaderHostLocator implements LeaderLocator {
             implements RequestDestination {
         @Override
         public long leaderOf(long memberId) {
-            return ReplicaMetadata.hostOf(memberId);
+            return MemberIds.hostOf(memberId);
         }
 
         @Override
@@ -244,7 +245,7 @@ public abstract class GroupLeaderHostLocator implements LeaderLocator {
 
         @Override
         public boolean leads(MemberList reply) {
-            return ReplicaMetadata.hostOf(reply.leader()) == host;
+            return MemberIds.hostOf(reply.leader()) == host;
         }
 
         @Override
@@ -254,7 +255,7 @@ public abstract class GroupLeaderHostLocator implements LeaderLocator {
 
         @Override
         public void onSuccess(long relayedTo) {
-            group.onLeader(relayedTo == RawNode.NONE ? host : ReplicaMetadata.hostOf(relayedTo));
+            group.onLeader(relayedTo == RawNode.NONE ? host : MemberIds.hostOf(relayedTo));
         }
 
         @Override
@@ -262,7 +263,7 @@ public abstract class GroupLeaderHostLocator implements LeaderLocator {
             group.noLeaderReason = failure.text();
             group.avoidedHost = host;
             if (failure.kind() == Failure.Kind.NOT_LEADER) {
-                long named = ReplicaMetadata.hostOf(failure.leader());
+                long named = MemberIds.hostOf(failure.leader());
                 group.vouched = new Vouched(named, group.sender.clock().nanoTime());
                 group.onLeader(named);
             } else if (group.leaderHost == host) {

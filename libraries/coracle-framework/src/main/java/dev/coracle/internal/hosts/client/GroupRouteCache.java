@@ -5,11 +5,11 @@ import dev.coracle.RaftException;
 import dev.coracle.RequestObserver;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.GroupNames;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.client.ClientRequestRouteProvider;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
-import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.records.ClientSchema;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.PendingRequestTracker;
@@ -23,6 +23,7 @@ import dev.coracle.internal.route.RemoteRequestRouter;
 import dev.coracle.internal.route.RequestClockAndTimeouts;
 import dev.coracle.internal.settings.GroupTypeSettings;
 import dev.coracle.internal.version.CommandVersionGate;
+import dev.coracle.internal.world.Caller;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.transport.ByteBudget;
 import dev.coracle.raft.RawNode;
@@ -100,7 +101,7 @@ public final class GroupRouteCache {
             return locator.members().stream()
                     .filter(host -> hint == RawNode.NONE
                             ? host.role() == Member.Role.LEADER
-                            : host.id() == ReplicaMetadata.hostOf(hint))
+                            : host.id() == MemberIds.hostOf(hint))
                     .findFirst()
                     .orElse(null);
         }
@@ -117,6 +118,7 @@ public final class GroupRouteCache {
     }
 
     private final ClientRequestRouteProvider root;
+    private final GroupLocationResolver lookups;
     private final RetryAndDeadlineScheduler timer;
     private final Duration timeout;
     private final @Nullable RequestObserver observer;
@@ -139,12 +141,14 @@ public final class GroupRouteCache {
      */
     public GroupRouteCache(
             ClientRequestRouteProvider root,
+            Caller caller,
             World.Worker worker,
             long maxPendingBytes,
             Duration timeout,
             @Nullable RequestObserver observer) {
         this.observer = observer;
         this.root = root;
+        lookups = new GroupLocationResolver(root.cluster(), root.peers, caller, worker);
         this.timeout = timeout;
         timer = new RetryAndDeadlineScheduler(worker);
         bytes = new ByteBudget(maxPendingBytes);
@@ -249,7 +253,7 @@ public final class GroupRouteCache {
     private Group newGroup(ExpectedGroupDescriptor expected, long maxEntryBytes, RequestTraceFactory traces) {
         RequestClockAndTimeouts sender = root.peers.sender;
         RequestRetryQueue parked = new RequestRetryQueue();
-        ClientGroupLocator locator = new ClientGroupLocator(expected, root.cluster(), root.peers, root.lookups, parked);
+        ClientGroupLocator locator = new ClientGroupLocator(expected, root.cluster(), root.peers, lookups, parked);
         RemoteRequestRouter route = new RemoteRequestRouter(
                 sender,
                 locator,

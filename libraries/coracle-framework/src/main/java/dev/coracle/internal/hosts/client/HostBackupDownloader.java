@@ -123,7 +123,7 @@ public final class HostBackupDownloader {
                 return host.id();
             }
         }
-        return await("asking a host for its id", calls.hostStatus(found.address()))
+        return await("asking a host for its id", new HostStatusClient(calls).hostStatus(found.address()))
                 .id();
     }
 

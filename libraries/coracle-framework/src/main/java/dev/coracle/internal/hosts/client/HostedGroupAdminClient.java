@@ -61,13 +61,13 @@ public final class HostedGroupAdminClient {
 
         Member on(long host) {
             return members().stream()
-                    .filter(member -> ReplicaMetadata.hostOf(member.id()) == host)
+                    .filter(member -> MemberIds.hostOf(member.id()) == host)
                     .findFirst()
                     .orElseThrow(() -> failure(MemberIds.hostNameOf(host) + " has no replica of \""
                             + metadata().name()
                             + "\"; the hosts that have one are "
                             + members().stream()
-                                    .map(member -> ReplicaMetadata.hostOf(member.id()))
+                                    .map(member -> MemberIds.hostOf(member.id()))
                                     .toList()));
         }
     }
@@ -202,13 +202,13 @@ public final class HostedGroupAdminClient {
 
     private static Verification byHosts(Verification found, GroupMetadata group) {
         Map<Long, String> digests = MemberIds.byId();
-        found.digests().forEach((member, digest) -> digests.put(ReplicaMetadata.hostOf(member), digest));
+        found.digests().forEach((member, digest) -> digests.put(MemberIds.hostOf(member), digest));
         List<String> problems =
                 found.problems().stream().map(group::namingHosts).toList();
         return new Verification(
                 found.index(),
                 digests,
-                found.differing().stream().map(ReplicaMetadata::hostOf).toList(),
+                found.differing().stream().map(MemberIds::hostOf).toList(),
                 found.pinningChecked(),
                 problems);
     }
@@ -239,6 +239,6 @@ public final class HostedGroupAdminClient {
     }
 
     private static CompletionException failure(String text) {
-        return new CompletionException(new IOException(ReplicaMetadata.namingHosts(text)));
+        return new CompletionException(new IOException(MemberIds.namingHosts(text)));
     }
 }

@@ -7,7 +7,6 @@ import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.backup.GroupBackupFormat;
 import dev.coracle.internal.backup.PostRestoreRevisionEntryBuilder;
 import dev.coracle.internal.backup.ReleasePolicy;
-import dev.coracle.internal.backup.RestoredGroupLogWriter;
 import dev.coracle.internal.backup.RestoredLogSummary;
 import dev.coracle.internal.backup.SnapshotDownloadStream;
 import dev.coracle.internal.base.GroupNames;
@@ -16,6 +15,7 @@ import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.client.ClientClusterMembershipTracker.MembersReply;
 import dev.coracle.internal.client.MemberAdminClient;
 import dev.coracle.internal.hosts.backup.RestoreStep;
+import dev.coracle.internal.hosts.backup.RestoredGroupLogWriter;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand.Found;
 import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
@@ -120,7 +120,10 @@ public final class OnlineRestoreClient {
         }
         CompatibilityVersion required = CompatibilityVersion.NONE;
         try {
-            PostRestoreRevisionEntryBuilder.requireStore(revisions, plan.declarations());
+            PostRestoreRevisionEntryBuilder.requireStore(
+                    revisions,
+                    plan.declarations().stream()
+                            .map(declaration -> declaration.traits().kind()));
             terms.ask();
             Iterator<GroupRestorePlan> foundings = plan.foundings().iterator();
             Iterator<Boolean> each = wanted.iterator();
@@ -228,7 +231,7 @@ public final class OnlineRestoreClient {
                 begun.add(restorePlan.seed().key());
             }
         });
-        PostRestoreRevisionEntryBuilder small = PostRestoreRevisionEntryBuilder.ifWanted(revisions, traits);
+        PostRestoreRevisionEntryBuilder small = PostRestoreRevisionEntryBuilder.ifWanted(revisions, traits.kind());
         RestoredGroupLogWriter group = new RestoredGroupLogWriter(
                 restorePlan.memberId(), small == null ? sender : small.beforeEntries(sender));
         RestoredLogSummary restored =

@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.client;
 
 import dev.coracle.Member;
-import dev.coracle.internal.backup.RestoredGroupLogWriter;
+import dev.coracle.internal.backup.RestoredTerms;
 import dev.coracle.internal.backup.SnapshotDownloadStream;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -102,7 +102,7 @@ final class RestoredGroupFirstTermSelector {
 
     /** Returns the lowest term with which the given restored group may start. */
     long above(GroupRestorePlan restorePlan) {
-        return RestoredGroupLogWriter.firstTerm(
+        return RestoredTerms.firstTerm(
                 terms.getOrDefault(restorePlan.replaced(), 0L), world.timeMillis() + aheadMillis);
     }
 }

@@ -1,5 +1,6 @@
 package dev.coracle.internal.hosts.members;
 
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
@@ -86,7 +87,7 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
 
     @Override
     public boolean isFounder() {
-        ReplicaMetadata own = group.replicaOn(ReplicaMetadata.hostOf(node.id()));
+        ReplicaMetadata own = group.replicaOn(MemberIds.hostOf(node.id()));
         return group.firstMembers().contains(node.id()) || (own != null && group.seedOf(own) != null);
     }
 
@@ -115,7 +116,7 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
     public List<String> warnings() {
         // If this replica is being moved to this host, it is expected to be a learner for a while. Warn about that only
         // when its promotion is overdue.
-        boolean isExpected = group.target() == ReplicaMetadata.hostOf(node.id()) && !promotion.isOverdue();
+        boolean isExpected = group.target() == MemberIds.hostOf(node.id()) && !promotion.isOverdue();
         List<String> waiting = group.staying().contains(node.id()) && !isExpected ? promotion.warnings() : List.of();
         return Stream.concat(waiting.stream(), planExecutor.warnings().stream()).toList();
     }

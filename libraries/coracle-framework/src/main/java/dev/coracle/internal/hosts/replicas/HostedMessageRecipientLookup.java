@@ -1,5 +1,7 @@
 package dev.coracle.internal.hosts.replicas;
 
+import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.effects.leader.CatalogueView;
 import dev.coracle.internal.effects.leader.MessageRecipientLookup;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
@@ -46,8 +48,10 @@ final class HostedMessageRecipientLookup implements MessageRecipientLookup {
     }
 
     @Override
-    public void catchUp(Reply<GroupCatalogueState> reply) {
-        updater.catchUp(updater.timing().nanoTime() + updater.timing().electionNanos(), reply);
+    public void catchUp(Reply<CatalogueView> reply) {
+        updater.catchUp(
+                updater.timing().nanoTime() + updater.timing().electionNanos(),
+                ReplyCallbackFactory.onDone(reply, reply::done));
     }
 
     @Override
@@ -61,7 +65,7 @@ final class HostedMessageRecipientLookup implements MessageRecipientLookup {
     }
 
     @Override
-    public @Nullable LeaderRequestRouter routeTo(GroupMetadata group) {
-        return routes.apply(group);
+    public @Nullable LeaderRequestRouter routeTo(CatalogueView.Group group) {
+        return routes.apply((GroupMetadata) group);
     }
 }

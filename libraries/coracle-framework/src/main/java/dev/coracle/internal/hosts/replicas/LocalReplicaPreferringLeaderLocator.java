@@ -1,6 +1,7 @@
 package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.Consistency;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.command.QueryTask;
 import dev.coracle.internal.command.StateMachineCallTask;
@@ -8,7 +9,6 @@ import dev.coracle.internal.effects.leader.DeliverMessagesTask;
 import dev.coracle.internal.effects.leader.EffectQueryTask;
 import dev.coracle.internal.effects.leader.OutboxAdminTask;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
-import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.client.GroupLeaderHostLocator;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.member.RaftMemberComponents;
@@ -138,7 +138,7 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
     public long leader() {
         RaftMemberComponents<?, ?, ?> local = lifecycle.serving();
         long leader = local == null ? RawNode.NONE : local.node().leader();
-        return leader == RawNode.NONE ? super.leader() : ReplicaMetadata.hostOf(leader);
+        return leader == RawNode.NONE ? super.leader() : MemberIds.hostOf(leader);
     }
 
     /** Compares the cluster IDs, because the local replica may belong to a replaced group with the same name. */

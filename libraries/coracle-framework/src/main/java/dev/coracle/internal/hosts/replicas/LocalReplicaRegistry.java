@@ -266,7 +266,20 @@ public final class LocalReplicaRegistry {
                         || replica == null
                         || replica.memberId() != engine.node().id()
                 ? null
-                : engine.cutSource(files.keep(replica.key()));
+                : new ConsistentBackupSource(
+                        engine.backups(),
+                        engine.replica().logHolds(),
+                        engine.effectState(),
+                        engine.effects().control(),
+                        engine.route(),
+                        engine.node(),
+                        engine.log(),
+                        engine.effects().addresses,
+                        () -> engine.context()
+                                .versions()
+                                .required()
+                                .max(engine.replica().required()),
+                        files.keep(replica.key()));
     }
 
     /** Creates the components that this host needs to send requests to a group as a client. */

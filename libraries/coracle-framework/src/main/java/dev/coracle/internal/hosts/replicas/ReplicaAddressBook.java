@@ -17,7 +17,7 @@ record ReplicaAddressBook(GroupAddressBook hosts, GroupMetadata metadata) implem
 
     @Override
     public @Nullable String addressOf(long id) {
-        return hosts.addressOf(ReplicaMetadata.hostOf(id));
+        return hosts.addressOf(MemberIds.hostOf(id));
     }
 
     @Override
@@ -38,11 +38,11 @@ record ReplicaAddressBook(GroupAddressBook hosts, GroupMetadata metadata) implem
 
     @Override
     public boolean isReachableElsewhere(long id, String address) {
-        return hosts.isReachableElsewhere(ReplicaMetadata.hostOf(id), address);
+        return hosts.isReachableElsewhere(MemberIds.hostOf(id), address);
     }
 
     @Override
     public long silentNanos(long id) {
-        return hosts.silentNanos(ReplicaMetadata.hostOf(id));
+        return hosts.silentNanos(MemberIds.hostOf(id));
     }
 }

@@ -4,6 +4,7 @@ import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.member.GroupRpcDispatcher;
+import dev.coracle.internal.member.MemberHandle;
 import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.request.SerializationWorkQueue;
 import dev.coracle.internal.rpc.CallKind;
@@ -18,9 +19,6 @@ import java.util.function.BooleanSupplier;
  * them runs application code that may block.
  */
 public final class ReplicaCallHandler implements CallHandler {
-    public static final String MEMBERS_FOLLOW_HOSTS =
-            "the members of a hosted group follow its hosts: let a host join, leave or be removed instead";
-
     private final GroupRpcDispatcher group;
     private final DeferredRaftNodeReference node;
     private final SerializationWorkQueue queue;
@@ -63,7 +61,7 @@ public final class ReplicaCallHandler implements CallHandler {
         } else if (call.isCommand()) {
             queue.add(new Command(from, kind, request, responder));
         } else if (from == RawNode.NONE && call.changesMembers()) {
-            responder.answer(LeaderTaskCodec.failure(ReplyCallbackFactory.refused(MEMBERS_FOLLOW_HOSTS)));
+            responder.answer(LeaderTaskCodec.failure(ReplyCallbackFactory.refused(MemberHandle.MEMBERS_FOLLOW_HOSTS)));
         } else {
             group.handle(from, kind, request, responder);
         }

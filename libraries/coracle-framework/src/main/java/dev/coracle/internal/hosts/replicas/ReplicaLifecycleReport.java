@@ -2,8 +2,8 @@ package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.StopReason;
 import dev.coracle.internal.base.GroupNames;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
-import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -67,7 +67,7 @@ public final class ReplicaLifecycleReport {
         if (reason == null) {
             return state.problem();
         }
-        String text = ReplicaMetadata.namingHosts(reason.text());
+        String text = MemberIds.namingHosts(reason.text());
         // The error text may advise replacing the whole member, which here means the whole host. So add a hint on how
         // to replace only this replica. Omit the hint if the cause is a missing Java class, because a new replica would
         // fail in the same way.

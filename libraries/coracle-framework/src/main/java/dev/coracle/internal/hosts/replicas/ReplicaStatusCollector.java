@@ -3,9 +3,9 @@ package dev.coracle.internal.hosts.replicas;
 import dev.coracle.GroupStatus;
 import dev.coracle.RaftStatus;
 import dev.coracle.effects.EffectsStatus;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
-import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.status.ReplicaReport;
@@ -81,8 +81,8 @@ public final class ReplicaStatusCollector {
                         deadlineNanos,
                         ReplyCallbackFactory.of(
                                 status -> sample.complete(answered(lifecycle, engine, status)),
-                                failure -> sample.complete(
-                                        unanswered(lifecycle, ReplicaMetadata.namingHosts(failure.text())))));
+                                failure ->
+                                        sample.complete(unanswered(lifecycle, MemberIds.namingHosts(failure.text())))));
         return sample;
     }
 
@@ -94,7 +94,7 @@ public final class ReplicaStatusCollector {
         warnings.removeAll(engine.context().identityWarnings());
         warnings.removeAll(engine.context().certificateWarnings());
         warnings.replaceAll(Objects.requireNonNull(lifecycle.metadata())::namingHosts);
-        String unreadyReason = ReplicaMetadata.namingHosts(replica.activity().unreadyReason());
+        String unreadyReason = MemberIds.namingHosts(replica.activity().unreadyReason());
         Vitals vitals = replica.activity().vitals();
         EffectsStatus effects = engine.effects().status();
         GroupStatus status = new GroupStatus(
@@ -102,9 +102,7 @@ public final class ReplicaStatusCollector {
                 lifecycle.type(),
                 clusterId(lifecycle),
                 GroupStatus.State.RUNNING,
-                WarningClassifier.hearsNoLeader(unreadyReason)
-                        ? RawNode.NONE
-                        : ReplicaMetadata.hostOf(replica.leader()),
+                WarningClassifier.hearsNoLeader(unreadyReason) ? RawNode.NONE : MemberIds.hostOf(replica.leader()),
                 replica.term(),
                 replica.commit(),
                 replica.applied(),
@@ -133,7 +131,7 @@ public final class ReplicaStatusCollector {
                 lifecycle.type(),
                 clusterId(lifecycle),
                 GroupStatus.State.RUNNING,
-                ReplicaMetadata.hostOf(view.leader()),
+                MemberIds.hostOf(view.leader()),
                 view.term(),
                 view.commit(),
                 view.applied(),
@@ -191,7 +189,7 @@ public final class ReplicaStatusCollector {
     }
 
     private static List<Long> hostsOf(List<Long> members) {
-        return members.stream().map(ReplicaMetadata::hostOf).sorted().toList();
+        return members.stream().map(MemberIds::hostOf).sorted().toList();
     }
 
     private static long clusterId(ReplicaLifecycleManager lifecycle) {

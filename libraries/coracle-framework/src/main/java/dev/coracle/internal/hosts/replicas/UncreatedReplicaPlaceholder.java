@@ -4,6 +4,7 @@ import dev.coracle.RaftException;
 import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
 import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.member.MemberHandle;
 import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.node.Failure;
 import java.util.concurrent.CompletableFuture;
@@ -11,7 +12,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A placeholder for a hosted replica whose group has not been created yet. Thread-safe. */
-public final class UncreatedReplicaPlaceholder<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
+public final class UncreatedReplicaPlaceholder<C, R extends @Nullable Object, S extends StateMachine<C, R>>
+        implements MemberHandle<C, R, S> {
     private final Supplier<String> whyNotRunning;
     private final RaftMemberComponents<?, ?, ?> root;
     private final CompletableFuture<RaftMemberComponents<C, R, S>> started;
@@ -29,25 +31,32 @@ public final class UncreatedReplicaPlaceholder<C, R extends @Nullable Object, S 
         stopped = started.thenCompose(RaftMemberComponents::stopped).applyToEither(root.stopped(), reason -> reason);
     }
 
-    /** Returns the replica, or null until it has started. */
+    @Override
     public @Nullable RaftMemberComponents<C, R, S> engine() {
         return started.getNow(null);
     }
 
-    /** Returns the host's root group, which provides the services that all groups on the host share. */
+    @Override
     public RaftMemberComponents<?, ?, ?> root() {
         return root;
     }
 
+    @Override
     public CompletableFuture<StopReason> stopped() {
         return stopped.copy();
     }
 
+    @Override
     public RaftException notRunning() {
         return root.requests()
                 .exception(
                         root.node().hasStopped()
                                 ? root.node().notRunning()
                                 : ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, whyNotRunning.get()));
+    }
+
+    @Override
+    public boolean isHosted() {
+        return true;
     }
 }

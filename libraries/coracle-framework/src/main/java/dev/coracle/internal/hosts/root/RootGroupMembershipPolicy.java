@@ -7,7 +7,6 @@ import dev.coracle.internal.hosts.catalogue.GroupCatalogue;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.catalogue.ReplicaAssignment;
-import dev.coracle.internal.hosts.catalogue.ReplicaMetadata;
 import dev.coracle.internal.membership.ReservedIdMembershipPolicy;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.PendingRequestTracker;
@@ -67,10 +66,9 @@ public final class RootGroupMembershipPolicy extends ReservedIdMembershipPolicy 
             return "hosts: the cluster has " + hosts + ", and groups are placed on at most "
                     + GroupCatalogueState.MAX_HOSTS + "; remove one first";
         }
-        return id == ReplicaMetadata.hostOf(id)
+        return id == MemberIds.hostOf(id)
                 ? super.additionRefusal(id, address, members)
-                : "id: " + Long.toUnsignedString(id) + " must be at most " + ReplicaMetadata.MAX_HOST_ID
-                        + " for a host";
+                : "id: " + Long.toUnsignedString(id) + " must be at most " + MemberIds.MAX_HOST_ID + " for a host";
     }
 
     @Override

@@ -61,7 +61,7 @@ class LaggingLeaderTest {
         }
 
         @Override
-        public void catchUp(Reply<GroupCatalogueState> reply) {
+        public void catchUp(Reply<CatalogueView> reply) {
             reply.failed(ReplyCallbackFactory.refused("no majority"));
         }
 

@@ -1,0 +1,56 @@
+package dev.coracle.internal.hosts.client;
+
+import dev.coracle.HostStatus;
+import dev.coracle.StopCheck;
+import dev.coracle.internal.base.AddressValidator;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
+import dev.coracle.internal.client.MemberAdminClient;
+import dev.coracle.internal.hosts.status.HostStatusRpc;
+import dev.coracle.internal.hosts.status.HostStopEvaluator;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.RpcClientUtils;
+import dev.coracle.internal.status.SafeStopEvaluator;
+import java.util.concurrent.CompletableFuture;
+
+/** An operator's requests that need the status of the hosts' groups. Thread-safe. */
+public record HostStatusClient(MemberAdminClient calls) {
+    /**
+     * Checks whether a member can be stopped safely, based on the status of all members and, for hosts, of all their
+     * groups.
+     */
+    public CompletableFuture<StopCheck> canStop(long id) {
+        return calls.run(
+                calls.timeout(),
+                () -> calls.find()
+                        .thenCompose(found -> calls.reports(found)
+                                .thenCompose(reports -> found.list().kind().equals(ApplicationKindCompatibility.HOST)
+                                        ? HostStopEvaluator.ofHost(
+                                                id,
+                                                reports,
+                                                host -> HostStatusRpc.ask(
+                                                        calls.caller(),
+                                                        found.clusterId(),
+                                                        host.id(),
+                                                        host.address(),
+                                                        calls.timeout().dividedBy(3)))
+                                        : CompletableFuture.completedFuture(SafeStopEvaluator.ofMember(id, reports)))));
+    }
+
+    /** Requests the status of one host and its groups, preferably from a host that knows a leader. */
+    public CompletableFuture<HostStatus> hostStatus() {
+        return calls.run(
+                calls.timeout(), () -> calls.find().thenCompose(found -> askHost(found.clusterId(), found.address())));
+    }
+
+    public CompletableFuture<HostStatus> hostStatus(String address) {
+        AddressValidator.require("address", address, 1);
+        return calls.run(calls.timeout(), () -> calls.find().thenCompose(found -> askHost(found.clusterId(), address)));
+    }
+
+    private CompletableFuture<HostStatus> askHost(long clusterId, String address) {
+        return calls.callHost(clusterId, address, CallKind.HOST_STATUS, new byte[0])
+                .thenApply(RpcClientUtils.decoding(address, HostStatusRpc::decode))
+                .thenApply(HostStatusRpc.Content::status)
+                .exceptionallyCompose(error -> CompletableFuture.failedFuture(MemberAdminClient.asIoException(error)));
+    }
+}
