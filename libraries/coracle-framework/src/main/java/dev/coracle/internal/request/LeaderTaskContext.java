@@ -142,13 +142,15 @@ public record LeaderTaskContext(
     public void handOver(List<Long> voters, boolean closing, long deadlineNanos, Reply<?> reply) {
         node.status(deadlineNanos, ReplyCallbackFactory.onDone(reply, status -> {
             // Consider only peers in the replicate state, which excludes peers that have just disconnected or are far
-            // behind.
+            // behind. The core clears recentlyActive after each election timeout, so that flag only breaks ties.
             List<Long> candidates = status.raft().progress().stream()
                     .filter(peer -> peer.id() != node.id()
                             && voters.contains(peer.id())
-                            && peer.recentlyActive()
+                            && !status.vitals().silentPeers().contains(peer.id())
                             && peer.state().equals(REPLICATING))
-                    .sorted(Comparator.comparingLong(Status.PeerProgress::match).reversed())
+                    .sorted(Comparator.comparingLong(Status.PeerProgress::match)
+                            .thenComparing(Status.PeerProgress::recentlyActive)
+                            .reversed())
                     .map(Status.PeerProgress::id)
                     .toList();
             boolean takesAny = closing || !application.isRunning();
