@@ -257,6 +257,125 @@ class LeaderChoiceTest {
         }
     }
 
+    /** Starts a cluster that is led by host 0, without an operator's transfer. Host 2 is preferred, but not running. */
+    private void startWithPreferredMemberNotRunning(int size) {
+        cluster = new SlowCluster(1, size, false, host -> host == 2 ? 2 : host == 0 ? 1 : 0);
+        cluster.member(2).setApplicationRunning(false).join();
+        cluster.member(0).stepDown(cluster.term(0)).join();
+        cluster.run(15);
+        assertThat(cluster.leader()).isEqualTo(0);
+    }
+
+    @Test
+    void rollingRestartsKeepTheLeadershipAtTheHighestPriority() {
+        cluster = new SlowCluster(1, 3, false, host -> host == 1 ? 0 : 10);
+        for (int round = 0, leader = 0; round < 10; round++, leader = 2 - leader) {
+            int stopping = leader;
+            int elections = cluster.group.elections();
+            cluster.deployment.close(stopping);
+            assertThat(cluster.within(2, () -> !cluster.processes.isUp(stopping)))
+                    .isTrue();
+            cluster.start(stopping);
+            cluster.run(3);
+            assertThat(cluster.leader()).isEqualTo(2 - stopping);
+            assertThat(cluster.group.elections()).isEqualTo(elections + 1);
+        }
+    }
+
+    @Test
+    void aPreferredMemberTakesOverOnlyAfterItsReplay() {
+        startWithPreferredMemberNotRunning(3);
+        cluster.commit(30);
+        cluster.replay(2);
+        assertThat(cluster.within(25, () -> cluster.leader() != 0)).isFalse();
+        assertThat(cluster.within(15, () -> cluster.leader() == 2)).isTrue();
+        assertThat(cluster.writesWithin(2, 2)).isTrue();
+    }
+
+    @Test
+    void aPreferredMemberThatIsSuitableOnlyBrieflyAttractsNothing() {
+        startWithPreferredMemberNotRunning(3);
+        int elections = cluster.group.elections();
+        for (int round = 0; round < 10; round++) {
+            cluster.member(2).setApplicationRunning(true).join();
+            cluster.run(3);
+            cluster.member(2).setApplicationRunning(false).join();
+            cluster.run(2);
+        }
+        assertThat(cluster.group.elections()).isEqualTo(elections);
+    }
+
+    @Test
+    void aPreferredMemberWithoutAMajorityIsTriedEverMoreRarely() {
+        startWithPreferredMemberNotRunning(5);
+        List.of(1, 3, 4).forEach(host -> cluster.cut(2, host));
+        long term = cluster.term(0);
+        cluster.member(2).setApplicationRunning(true).join();
+        cluster.run(300);
+        // Each of three offers costs a failed and a successful election.
+        assertThat(cluster.term(0) - term).isBetween(2L, 8L);
+        assertThat(cluster.writesWithin(1, 0)).isTrue();
+    }
+
+    @Test
+    void aMemberThatHasLedForLongReturnsQuicklyAgain() {
+        startWithPreferredMemberNotRunning(3);
+        for (int round = 0; round < 2; round++) {
+            cluster.member(2).setApplicationRunning(true).join();
+            assertThat(cluster.within(8, () -> cluster.leader() == 2)).isTrue();
+            cluster.run(601);
+            cluster.member(2).setApplicationRunning(false).join();
+            cluster.run(1);
+            assertThat(cluster.leader()).isEqualTo(0);
+        }
+    }
+
+    @Test
+    void aTransferHoldsUntilTheNextElectionButAHandoverAfterAFaultDoesNot() {
+        cluster = new SlowCluster(1, 3, false, host -> host == 2 ? 1 : 0);
+        assertThat(cluster.within(30, () -> cluster.leader() != 0)).isFalse();
+
+        cluster.member(2).setApplicationRunning(false).join();
+        cluster.processes.host(0).hangMachine(10 * SimulationTimeouts.ELECTION_NANOS);
+        var unused = cluster.write(0);
+        assertThat(cluster.within(8, () -> cluster.leader() == 1)).isTrue();
+        cluster.member(2).setApplicationRunning(true).join();
+        assertThat(cluster.within(8, () -> cluster.leader() == 2)).isTrue();
+    }
+
+    @Test
+    void aTransferToAMemberThatIsBehindHolds() {
+        cluster = new SlowCluster(1, 3, false, host -> host == 0 ? 1 : 0);
+        cluster.commit(20);
+        cluster.replay(1);
+        cluster.member(0).transferLeadership(cluster.member(1).id()).join();
+        assertThat(cluster.within(40, () -> cluster.leader() != 1)).isFalse();
+    }
+
+    @Test
+    void aWrongClockOutweighsAPriority() {
+        int[] starting = {0};
+        try (var timers = new SimulatedCluster<String, Long>(
+                1, Reminders::new, Codec.utf8(), Codec.int64(), b -> b.priority(starting[0]))) {
+            IntStream.range(0, 3).forEach(host -> timers.addHost());
+            for (; starting[0] < 3; starting[0]++) {
+                timers.startFirst(starting[0], 3);
+            }
+            timers.run(Duration.ofNanos(20 * SimulationTimeouts.ELECTION_NANOS));
+            assertThat(timers.leader()).isEqualTo(2);
+            int elections = timers.elections();
+
+            TestkitAccess.internals(timers)
+                    .processes()
+                    .host(2)
+                    .setCalendar(Duration.ofDays(365).toMillis());
+            timers.member(2).propose("now").join();
+            timers.run(Duration.ofNanos(150 * SimulationTimeouts.ELECTION_NANOS));
+            assertThat(timers.leader()).isEqualTo(1);
+            assertThat(timers.elections() - elections).isBetween(1, 2);
+        }
+    }
+
     @Test
     void aHandoverThatLeavesNoLeaderIsNotRepeatedQuickly() {
         start(5, false);

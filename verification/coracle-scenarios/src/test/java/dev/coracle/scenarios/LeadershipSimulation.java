@@ -1,6 +1,8 @@
 package dev.coracle.scenarios;
 
 import dev.coracle.testkit.SimulatedCluster;
+import dev.coracle.testkit.internal.base.SimulationTimeouts;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -8,7 +10,7 @@ import java.util.SplittableRandom;
 
 /**
  * Ends the leader of members or hosts that have slow and replaying state machines, priorities and partial partitions,
- * and checks who leads next.
+ * and checks who leads next. Then heals the cluster, and checks that the leadership follows the priorities.
  */
 public final class LeadershipSimulation {
     /** The backlog of a slow state machine in election timeouts. It outlasts the run. */
@@ -23,7 +25,15 @@ public final class LeadershipSimulation {
         /** A member that was elected while it was behind hands over if a suitable voter reaches a majority. */
         CAUGHT_UP_LEADS,
         /** Handovers neither alternate nor repeat quickly. */
-        LEADERSHIP_SETTLES
+        LEADERSHIP_SETTLES,
+        /** A healthy cluster is eventually led by a member with the highest priority. */
+        PREFERRED_LEADS,
+        /** A stopping leader hands over directly to the highest priority. */
+        PREFERRED_SUCCEEDS,
+        /** Priorities do not undo an operator's transfer. */
+        TRANSFER_HOLDS,
+        /** A member that fails whenever it leads is offered the leadership ever more rarely. */
+        FLAPPING_IS_DAMPED
     }
 
     /** Signals that a {@link Promise} was broken. */
@@ -39,6 +49,8 @@ public final class LeadershipSimulation {
     }
 
     private final SplittableRandom random;
+    private final int[] priorities;
+    private final boolean onHosts;
     private final SlowCluster cluster;
     private final Set<Integer> behind = new HashSet<>();
     private final Set<Integer> shortLogs = new HashSet<>();
@@ -48,8 +60,9 @@ public final class LeadershipSimulation {
     private LeadershipSimulation(long seed) {
         random = new SplittableRandom(seed);
         int size = random.nextInt(4) == 0 ? 3 : 5;
-        int[] priorities = random.ints(size, 0, 1 + random.nextInt(4)).toArray();
-        cluster = new SlowCluster(seed, size, random.nextInt(4) == 0, host -> priorities[host]);
+        priorities = random.ints(size, 0, 1 + random.nextInt(4)).toArray();
+        onHosts = random.nextInt(4) == 0;
+        cluster = new SlowCluster(seed, size, onHosts, host -> priorities[host]);
     }
 
     /** Runs one seed, and returns whether a member was elected while it was behind. */
@@ -58,7 +71,11 @@ public final class LeadershipSimulation {
         try {
             simulation.fallBehind();
             simulation.endLeader();
-            return simulation.checkSuccessors();
+            boolean electedBehind = simulation.checkSuccessors();
+            if (!simulation.onHosts) {
+                simulation.checkPriorities();
+            }
+            return electedBehind;
         } finally {
             simulation.cluster.close();
         }
@@ -121,6 +138,60 @@ public final class LeadershipSimulation {
         return electedBehind;
     }
 
+    private void checkPriorities() {
+        cluster.processes.mend();
+        cluster.hosts.forEach(host -> cluster.processes.host(host).setCommandTime(0));
+        down.forEach(cluster::start);
+        cluster.run(5);
+        // Failed handovers during the partition may have raised the wait to 320 election timeouts.
+        check(Promise.PREFERRED_LEADS, cluster.within(400, () -> isLedByHighestExcept(-1)));
+        int elections = cluster.group.elections();
+        cluster.run(15);
+        check(Promise.LEADERSHIP_SETTLES, cluster.group.elections() == elections);
+        switch (random.nextInt(3)) {
+            case 0 -> stopLeader();
+            case 1 -> transfer();
+            default -> flap();
+        }
+    }
+
+    private void stopLeader() {
+        int leader = cluster.leader();
+        cluster.deployment.close(leader);
+        cluster.within(2, () -> cluster.leader() >= 0 && cluster.leader() != leader);
+        check(Promise.PREFERRED_SUCCEEDS, isLedByHighestExcept(leader));
+    }
+
+    private void transfer() {
+        int target = random.nextInt(cluster.hosts.size());
+        cluster.member(random.nextInt(cluster.hosts.size()))
+                .transferLeadership(cluster.member(target).id())
+                .join();
+        check(Promise.TRANSFER_HOLDS, !cluster.within(30, () -> cluster.leader() != target));
+    }
+
+    /** Each other member may offer the leadership after 5 and after 20 election timeouts, but not yet after 80. */
+    private void flap() {
+        int flapping = cluster.leader();
+        long endNanos = cluster.processes.time().toNanos() + 80 * SimulationTimeouts.ELECTION_NANOS;
+        for (int returns = 0;
+                cluster.leader() == flapping && cluster.processes.time().toNanos() < endNanos;
+                returns++) {
+            check(Promise.FLAPPING_IS_DAMPED, returns <= 2 * (cluster.hosts.size() - 1));
+            cluster.processes.kill(flapping);
+            check(Promise.MAJORITY_ELECTS, cluster.within(20, () -> cluster.leader() >= 0));
+            cluster.start(flapping);
+            cluster.within(30, () -> cluster.leader() == flapping);
+        }
+    }
+
+    private boolean isLedByHighestExcept(int excluded) {
+        int leader = cluster.leader();
+        return leader >= 0
+                && leader != excluded
+                && cluster.hosts.stream().allMatch(host -> host == excluded || priorities[host] <= priorities[leader]);
+    }
+
     private boolean hasBestLeader() {
         int leader = cluster.leader();
         return leader >= 0
@@ -151,7 +222,10 @@ public final class LeadershipSimulation {
 
     private void check(Promise promise, boolean holds) {
         if (!holds) {
-            throw new BrokenPromise(promise, "behind " + behind + ", short logs " + shortLogs + " " + cluster);
+            throw new BrokenPromise(
+                    promise,
+                    "priorities " + Arrays.toString(priorities) + ", behind " + behind + ", short logs " + shortLogs
+                            + " " + cluster);
         }
     }
 }

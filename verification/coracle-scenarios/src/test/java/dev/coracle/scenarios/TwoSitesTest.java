@@ -59,7 +59,7 @@ class TwoSitesTest {
                     Codec.utf8(),
                     Codec.utf8(),
                     host -> new RegisterStateMachine(),
-                    builder -> builder.segmentBytes(65_536).applicationRunning(starting != TIEBREAKER));
+                    builder -> builder.segmentBytes(65_536).priority(starting == TIEBREAKER ? -1 : 0));
             group = cluster;
             deployment = cluster;
         }

@@ -6,6 +6,7 @@ import java.util.List;
 /** Planted bugs in the choice of a leader. Each names the promise that must detect it. */
 final class LeadershipBugs {
     private static final String HANDOVER = "node/internal/leadership/LeaderHandover.java";
+    private static final String PRIORITIES = "internal/member/PriorityHandover.java";
 
     static final List<Mutant> ALL = List.of(
             new Mutant(
@@ -31,7 +32,37 @@ final class LeadershipBugs {
                     "LEADERSHIP_SETTLES",
                     "internal/request/SuccessorFinder.java",
                     " || isBackingOff()",
-                    ""));
+                    ""),
+            new Mutant(
+                    "a voter does not report its priority",
+                    "PREFERRED_LEADS",
+                    "internal/member/GroupRpcDispatcher.java",
+                    "Long.MIN_VALUE : priority",
+                    "Long.MIN_VALUE : 0"),
+            new Mutant(
+                    "an equal priority attracts the leadership",
+                    "LEADERSHIP_SETTLES",
+                    PRIORITIES,
+                    "> successors.priority()",
+                    ">= successors.priority()"),
+            new Mutant(
+                    "a stopping leader hands over to the first voter that responds",
+                    "PREFERRED_SUCCEEDS",
+                    "internal/request/SuccessorFinder.java",
+                    "next.priority > best.priority ? next : best",
+                    "best"),
+            new Mutant(
+                    "the target of a transfer does not learn that an operator chose it",
+                    "TRANSFER_HOLDS",
+                    "internal/membership/TransferLeadershipTask.java",
+                    "address == null ||",
+                    "address != null ||"),
+            new Mutant(
+                    "a flapping member gets the leadership back as quickly as ever",
+                    "FLAPPING_IS_DAMPED",
+                    PRIORITIES,
+                    "4 * required",
+                    "required"));
 
     private LeadershipBugs() {}
 }
