@@ -219,6 +219,7 @@ class RaftAutoConfigurationTest {
                 "backupDirectory",
                 "backupKeep",
                 "backupTarget",
+                "bootstrap",
                 "tls");
         Set<String> options = new TreeSet<>();
         for (Method method : RaftBuilder.class.getMethods()) {

@@ -65,6 +65,10 @@ class ReleasedStoreTest {
     @NeedsReleases
     void aStoreGoesOn(Path version, @TempDir Path folder) throws Exception {
         Map<String, String> expected = Released.unpack(version, "store", folder);
+        // The changelog's upgrade step.
+        Path settings = folder.resolve("s1.toml");
+        Files.writeString(
+                settings, Files.readString(settings).replace("companions = [", "founders = [\"127.87.1.1:21001\", "));
         List<String> command = Jvm.small().command(Main.class);
         command.addAll(List.of("--config", "s1.toml"));
         Process first = new ProcessBuilder(command)

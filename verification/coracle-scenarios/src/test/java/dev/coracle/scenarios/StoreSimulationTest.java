@@ -35,6 +35,7 @@ class StoreSimulationTest {
     private static final Map<String, List<String>> REASONS = Map.of(
             "returns what this process knows, and asks nobody", List.of("Store.activity/0", "Store.member/0"),
             "ConsistencySimulation makes it", List.of("Keys.withConsistency/1", "StoreMap.withConsistency/1"),
+            "only configures a view", List.of("StoreMap.acceptCodecShape/1"),
             "always throws", List.of("FencedLock.newCondition/0"));
 
     private static final List<SeedReport> REPORTS = new ArrayList<>();

@@ -9,6 +9,7 @@ import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.world.SimProcess;
 import dev.coracle.testkit.internal.world.SimulatedMachine;
+import dev.coracle.testkit.internal.world.SimulatedNetwork;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
 import java.util.List;
@@ -64,6 +65,8 @@ final class UnreachableFoundersScenario {
             for (SimulatedMachine machine : machines) {
                 if (!machine.isUp()) {
                     SimProcess process = processes.boot(machine);
+                    // The checkers of the first cluster must not take these members for its own.
+                    process.observe(0, new SimulatedNetwork.Observer() {});
                     process.start(() -> start(machine.address(), process));
                 } else if (crashes && random.nextInt(30) == 0) {
                     machine.crash();
