@@ -184,7 +184,9 @@ class SlowConversionTest {
         var searches = search(Entities.of(client, type), 20);
         client.close();
         release.complete(true);
-        searches.forEach(search -> assertThat(failureOf(search).kind()).isEqualTo(RaftException.Kind.STOPPED));
+        // A scan whose page is still on its way ends as UNKNOWN.
+        searches.forEach(search ->
+                assertThat(failureOf(search).kind()).isIn(RaftException.Kind.STOPPED, RaftException.Kind.UNKNOWN));
     }
 
     @Test
