@@ -6,8 +6,11 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import dev.coracle.effects.Once;
 import dev.coracle.testsupport.Await;
+import java.io.InputStream;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -60,6 +63,50 @@ class LogLinesTest {
             assertThat(messages())
                     .anyMatch(text -> text.startsWith("Coracle ") && text.contains(summary))
                     .noneMatch(text -> text.contains("listens on"));
+        }
+    }
+
+    @Test
+    void theApplicationsExceptionsCannotForgeALine() throws Exception {
+        String text = "x\u001b[31m\nforged";
+        StateMachine<String, Long> machine = new StateMachine<>() {
+            @Override
+            public Long apply(String command) {
+                return Long.parseLong(command);
+            }
+
+            @Override
+            public PinnedState snapshot() {
+                throw new IllegalStateException("snapshot " + text);
+            }
+
+            @Override
+            public void restore(InputStream in) {}
+        };
+        Codec<Long> results = Codec.of(
+                result -> {
+                    throw new IllegalStateException("codec " + text);
+                },
+                bytes -> 0L);
+        try (var raft = Raft.builder(machine, Codec.utf8(), results)
+                .raftAddress("127.0.0.1:0")
+                .inMemory()
+                .requestTimeout(Cluster.PATIENCE)
+                .start()) {
+            raft.propose("1", Once.key("k")).join();
+            var unused = raft.propose(text);
+            raft.stopped().join();
+        }
+        synchronized (heard) {
+            List<String> texts = new ArrayList<>(messages());
+            for (ILoggingEvent event : heard.list) {
+                for (var thrown = event.getThrowableProxy(); thrown != null; thrown = thrown.getCause()) {
+                    texts.add(String.valueOf(thrown.getMessage()));
+                }
+            }
+            assertThat(String.join(" ", texts))
+                    .contains("snapshot x", "codec x", "For input string")
+                    .doesNotContain("\n", "\u001b");
         }
     }
 

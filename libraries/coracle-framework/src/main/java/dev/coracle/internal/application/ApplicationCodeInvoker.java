@@ -4,6 +4,7 @@ import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.records.NewerValueException;
+import dev.coracle.node.text.LogText;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -48,9 +49,9 @@ public final class ApplicationCodeInvoker {
         /** Logs {@code text} and the wrapped throwable, with a stack trace if possible. */
         public void log(String text) {
             try {
-                LOG.error(text, thrown);
+                LOG.error(text, LogText.loggable(thrown));
             } catch (Throwable unprintable) {
-                LOG.error("{}: {}", text, getMessage());
+                LOG.error("{}: {}", text, LogText.oneLine(describe(thrown)));
             }
         }
     }

@@ -10,6 +10,7 @@ import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.node.Clock;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.text.LogText;
 import dev.coracle.raft.RawNode;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -158,7 +159,7 @@ public final class BackupScheduler {
 
     private void warn(String message, @Nullable Throwable cause) {
         if (!message.equals(warning)) {
-            LOG.warn(message, cause);
+            LOG.warn(LogText.oneLine(message), cause == null ? null : LogText.loggable(cause));
         }
         warning = message;
     }
@@ -278,7 +279,7 @@ public final class BackupScheduler {
             String message =
                     "a scheduled backup failed, and will be retried: " + ApplicationCodeInvoker.describe(cause);
             if (node.hasStopped() || (clusterFailed && failures.get() <= TOLERATED_FAILURES)) {
-                LOG.debug(message, cause);
+                LOG.debug(LogText.oneLine(message), LogText.loggable(cause));
             } else {
                 warn(message, cause);
             }

@@ -5,6 +5,7 @@ import dev.coracle.StateMachine;
 import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.node.StorageException;
+import dev.coracle.node.text.LogText;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
@@ -76,7 +77,7 @@ final class DiskStateMachineHandle {
             close();
             saved = wasOpen;
         } catch (Throwable thrown) {
-            log.error("closing the state machine failed: {}", ApplicationCodeInvoker.describe(thrown));
+            log.error("closing the state machine failed: {}", LogText.oneLine(ApplicationCodeInvoker.describe(thrown)));
         } finally {
             ended.complete(saved);
         }

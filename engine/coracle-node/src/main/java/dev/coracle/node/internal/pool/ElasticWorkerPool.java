@@ -3,6 +3,7 @@ package dev.coracle.node.internal.pool;
 import dev.coracle.node.Agent;
 import dev.coracle.node.Clock;
 import dev.coracle.node.internal.base.NodeLogging;
+import dev.coracle.node.text.LogText;
 import dev.coracle.node.transport.FlushBatcher;
 import java.util.ArrayList;
 import java.util.List;
@@ -152,7 +153,8 @@ public final class ElasticWorkerPool extends WorkerScheduler {
 
     /** Schedules a task to run once on a pool thread. An exception from the task is logged. */
     public Handle execute(Runnable task) {
-        Handle handle = new Handle(new Task(task), FOREVER_NANOS, cause -> LOGGER.error("a task failed", cause));
+        Handle handle = new Handle(
+                new Task(task), FOREVER_NANOS, cause -> LOGGER.error("a task failed", LogText.loggable(cause)));
         handle.finish();
         start(handle);
         return handle;

@@ -5,6 +5,7 @@ import dev.coracle.node.NodeStatus;
 import dev.coracle.node.Reply;
 import dev.coracle.node.internal.base.NodeLogging;
 import dev.coracle.node.internal.base.NodeSettings;
+import dev.coracle.node.text.LogText;
 import dev.coracle.node.transport.ForwardedRead;
 import dev.coracle.raft.ConfChange;
 import dev.coracle.raft.ConfChangeV2;
@@ -66,7 +67,7 @@ public abstract class NodeRequest<T extends @Nullable Object> {
             try {
                 deliver(reply, result);
             } catch (RuntimeException e) {
-                LOGGER.error("a reply callback threw; the request itself succeeded", e);
+                LOGGER.error("a reply callback threw; the request itself succeeded", LogText.loggable(e));
             } catch (OutOfMemoryError e) {
                 throw reopened(e);
             }
@@ -79,7 +80,7 @@ public abstract class NodeRequest<T extends @Nullable Object> {
             try {
                 reply.failed(failure);
             } catch (RuntimeException e) {
-                LOGGER.error("a reply callback threw; the request had already failed", e);
+                LOGGER.error("a reply callback threw; the request had already failed", LogText.loggable(e));
             } catch (OutOfMemoryError e) {
                 throw reopened(e);
             }

@@ -11,6 +11,7 @@ import dev.coracle.node.internal.base.NodeLogging;
 import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.node.internal.work.CapturedSnapshotState;
 import dev.coracle.node.internal.work.SnapshotWriterTask;
+import dev.coracle.node.text.LogText;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.EntryId;
 import dev.coracle.raft.SnapshotMetadata;
@@ -158,9 +159,9 @@ public final class SnapshotWriter extends ApplicationCodeWorker {
             failed = false;
             return new SnapshotWriterTask.Written(pinned.metadata, out.bytes + state.copiedBytes(), null);
         } catch (IOException e) {
-            LOGGER.error("the snapshot at {} could not be written", pinned.metadata.index(), e);
+            LOGGER.error("the snapshot at {} could not be written", pinned.metadata.index(), LogText.loggable(e));
             return new SnapshotWriterTask.Written(
-                    pinned.metadata, 0, e.getMessage() == null ? e.toString() : e.getMessage());
+                    pinned.metadata, 0, LogText.oneLine(e.getMessage() == null ? e.toString() : e.getMessage()));
         } finally {
             observer.onSnapshotWritten(clock.nanoTime() - begin, out == null ? 0 : out.bytes, failed);
         }

@@ -13,6 +13,7 @@ import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.EffectStateHandler;
+import dev.coracle.node.text.LogText;
 import dev.coracle.raft.Check;
 import java.io.IOException;
 import java.io.InputStream;
@@ -309,7 +310,7 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
             count = ++state.refusedTimers;
         }
         if (Long.bitCount(count) == 1 || LOG.isDebugEnabled()) {
-            String text = (TimerNameCodec.shown(timer.name()) + ": " + refusal.getMessage()).replaceAll("\\p{Cc}", " ");
+            String text = LogText.oneLine(TimerNameCodec.shown(timer.name()) + ": " + refusal.getMessage());
             LOG.info(
                     "entry {} of \"{}\" refuses the timer {} ({} since the start)",
                     entry.index(),
@@ -394,7 +395,7 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
         synchronized (state) {
             state.dropped++;
         }
-        String text = (returned + "; " + why).replaceAll("\\p{Cc}", " ");
+        String text = LogText.oneLine(returned + "; " + why);
         LOG.warn("entry {} of \"{}\" drops {}", entry.index(), state.origin.group(), text);
     }
 

@@ -1,6 +1,7 @@
 package dev.coracle.server.internal.web;
 
 import dev.coracle.RaftException;
+import dev.coracle.node.text.LogText;
 import dev.coracle.server.internal.base.ServerLoggers;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
@@ -42,7 +43,7 @@ final class HttpErrorMapper {
                 (refusal, context) -> HttpExchangeUtils.plain(
                         context.status(refusal.getStatus()), String.valueOf(refusal.getMessage())));
         routes.exception(Exception.class, (failure, context) -> {
-            ServerLoggers.WEB.error("{} {} failed", context.method(), context.path(), failure);
+            ServerLoggers.WEB.error("{} {} failed", context.method(), context.path(), LogText.loggable(failure));
             HttpExchangeUtils.plain(context.status(500), "the request failed unexpectedly; see the member's log");
         });
     }
