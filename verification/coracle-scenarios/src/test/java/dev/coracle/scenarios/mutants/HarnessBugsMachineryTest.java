@@ -40,6 +40,7 @@ class HarnessBugsMachineryTest {
                 StoreBugs.ALL,
                 CheckpointBugs.ALL,
                 FileStateBugs.ALL,
+                NewCommandBugs.ALL,
                 PodBugs.ALL,
                 LostMemberBugs.ALL,
                 LeadershipBugs.ALL,

@@ -123,6 +123,9 @@ final class HarnessHunt {
         if (FileStateBugs.ALL.contains(mutant)) {
             return "files";
         }
+        if (NewCommandBugs.ALL.contains(mutant)) {
+            return "commands";
+        }
         if (BankBugs.ALL.contains(mutant)) {
             return "bank";
         }

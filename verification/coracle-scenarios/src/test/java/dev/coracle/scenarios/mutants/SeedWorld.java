@@ -4,6 +4,7 @@ import dev.coracle.scenarios.ConsistencySimulation;
 import dev.coracle.scenarios.FirstStartScenario;
 import dev.coracle.scenarios.LeadershipSimulation;
 import dev.coracle.scenarios.LostMemberSimulation;
+import dev.coracle.scenarios.NewCommandScenario;
 import dev.coracle.scenarios.Scenarios;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.Simulation;
@@ -28,6 +29,10 @@ public final class SeedWorld {
             }
             if (kind.equals("consistency")) {
                 ConsistencySimulation.run(seed);
+                return "";
+            }
+            if (kind.equals("commands")) {
+                NewCommandScenario.run(seed);
                 return "";
             }
             if (kind.equals("files")) {
