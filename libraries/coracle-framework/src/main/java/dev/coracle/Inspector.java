@@ -9,6 +9,8 @@ import dev.coracle.internal.inspect.EntryPrinter;
 import dev.coracle.internal.inspect.InspectedLog;
 import dev.coracle.internal.inspect.LogFinder;
 import dev.coracle.internal.inspect.MetadataPrinter;
+import dev.coracle.internal.records.CodecSchema;
+import dev.coracle.internal.records.SchemaChanges;
 import dev.coracle.node.Disk;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.StorageException;
@@ -160,7 +162,17 @@ public final class Inspector<C> {
     public int logs(Path directory, Format format, long from, long to, PrintWriter out, Consumer<String> notes) {
         return new LogFinder(disk, group).read(directory, notes, found -> {
             List<Function<byte[], Optional<String>>> decoders = new ArrayList<>();
-            candidates(found).forEach(candidate -> decoders.add(candidate::decoded));
+            for (Inspector<?> candidate : candidates(found)) {
+                SchemaChanges changes = SchemaChanges.of(
+                                found.schema().declared(), CodecSchema.of(CodecSchema.COMMANDS, candidate.codec))
+                        .misreading()
+                        .without(found.schema().renames());
+                if (changes.isEmpty()) {
+                    decoders.add(candidate::decoded);
+                } else {
+                    notes.accept("the commands are not decoded, because their records have changed: " + changes.text());
+                }
+            }
             new EntryPrinter(found, decoders, format.raw, format.json).print(from, to, out);
         });
     }

@@ -163,6 +163,30 @@ class HostedRecordSchemasTest {
         assertThat(start(host(0, type)).client("bank", type).propose(2L).join()).isEqualTo(2);
     }
 
+    @Test
+    void aHostWithARefusedReplicaIsNotReady() throws Exception {
+        var type = GroupType.of(
+                "stock", group -> new Stock<>(Counts.class, new Counts(100, 3)), Codec.int64(), Codec.int64());
+        RaftHost first = start(host(0, type));
+        try (RaftHost second = start(host(1, type).join(addresses.get(0)))) {
+            Await.until(() -> second.status("bank")
+                    .filter(group -> group.voters().size() == 2)
+                    .isPresent());
+            first.client("bank", type).propose(1L).join();
+        }
+        RaftHost swapped = start(host(
+                1,
+                GroupType.of(
+                        "stock",
+                        group -> new Stock<>(SwappedCounts.class, new SwappedCounts(0, 0)),
+                        Codec.int64(),
+                        Codec.int64())));
+        Await.until(
+                () -> swapped.memberStatus().join().activity().unreadyReason().contains("has failed to start"));
+        assertThat(swapped.status("bank").orElseThrow().problem().orElseThrow()).contains("SwappedCounts.free moved");
+        assertThat(swapped.memberStatus().join().isReady()).isFalse();
+    }
+
     private byte[] backup(boolean stopped) throws Exception {
         ByteArrayOutputStream backup = new ByteArrayOutputStream();
         var type = type(First.class);

@@ -21,6 +21,8 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -100,6 +102,24 @@ class RecordSchemasTest {
 
         // The setting accepts no other change.
         refusedFor("Transfer.to moved", () -> start(member(0, Swapped.class).acceptCodecShape(id)));
+    }
+
+    @Test
+    void anInspectorWithOtherFieldsDoesNotDecodeTheLog() throws Exception {
+        try (var raft = start(member(0, First.class))) {
+            raft.propose(PAYMENT).join();
+        }
+        assertThat(inspect(First.class)).contains(PAYMENT.toString());
+        assertThat(inspect(Swapped.class)).contains(MOVED).doesNotContain("to=ann");
+    }
+
+    /** Returns the entries and the notes that an inspector prints. */
+    private String inspect(Class<?> type) {
+        StringWriter text = new StringWriter();
+        PrintWriter out = new PrintWriter(text);
+        new Inspector<>(Codec.records(type), Object::toString)
+                .logs(directory.resolve("member0"), Inspector.Format.TABLE, 1, Long.MAX_VALUE, out, out::println);
+        return text.toString();
     }
 
     @Test
@@ -246,9 +266,17 @@ class RecordSchemasTest {
     @Test
     void aRestoreMayDecodeRecordsThatTheSnapshotCodeDidNotEncode() throws Exception {
         record Blob(byte[] bytes) {}
+        record Order(long free, String item, String customer) {}
         Codec<Counts> nested = Codec.records(Counts.class);
         for (int run = 0; run < 3; run++) {
             Stock<Blob> machine = new Stock<>(Blob.class, new Blob(nested.encode(new Counts(1, 2)))) {
+                @Override
+                public PinnedState snapshot() {
+                    // Like the elements of a collection that has since been emptied, this class is not restored.
+                    var unused = Codec.records(Order.class).encode(new Order(1, "rope", "ann"));
+                    return super.snapshot();
+                }
+
                 @Override
                 public void restore(InputStream in) throws IOException {
                     super.restore(in);

@@ -29,6 +29,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Tag;
@@ -351,6 +352,70 @@ class RaftAutoConfigurationTest {
                 .run(context -> assertThat(context)
                         .getFailure()
                         .hasMessageContaining("coracle.client.addresses: 7000 must be host:port"));
+    }
+
+    record RenamedPut(String line) {}
+
+    record RenamedClient(RaftClient<RenamedPut, String> client) {}
+
+    /** A later release of {@link Texts}. */
+    static final class RenamedTexts implements StateMachine<RenamedPut, String> {
+        @Override
+        public String apply(RenamedPut command) {
+            return command.line();
+        }
+
+        @Override
+        public PinnedState snapshot() {
+            return out -> {};
+        }
+
+        @Override
+        public void restore(InputStream in) {}
+    }
+
+    @Test
+    @Tag("slow")
+    void aRenamedFieldFailsTheStartUntilThePropertyAcceptsIt(@TempDir Path folder) {
+        ApplicationContextRunner stored =
+                bare.withPropertyValues("coracle.raft-address=127.0.0.1:0", "coracle.data-directory=" + folder);
+        stored.withBean(Texts.class).run(context -> assertThat(context).hasNotFailed());
+        stored.withBean(RenamedTexts.class).run(refused -> {
+            assertThat(refused).getFailure().hasMessageContaining("RenamedPut.line is in the place of text");
+            String message = refused.getStartupFailure().getMessage();
+            assertThat(message).contains("coracle.accept-codec-shape set to shape-");
+            stored.withBean(RenamedTexts.class)
+                    .withPropertyValues("coracle.accept-codec-shape=" + idIn(message))
+                    .run(context -> assertThat(context).hasNotFailed());
+        });
+    }
+
+    @Test
+    @Tag("slow")
+    void aClientWithARenamedFieldIsRefusedUntilThePropertyAcceptsIt() {
+        bare.withBean(Texts.class)
+                .withPropertyValues("coracle.raft-address=127.0.0.1:0", "coracle.in-memory=true")
+                .run(server -> {
+                    ApplicationContextRunner client = bare.withBean(RenamedClient.class)
+                            .withPropertyValues(
+                                    "coracle.request-timeout=30s",
+                                    "coracle.client.addresses="
+                                            + server.getBean(Raft.class).raftAddress());
+                    Function<ApplicationContext, String> put = context -> context.getBean(RenamedClient.class)
+                            .client()
+                            .propose(new RenamedPut("hello"))
+                            .join();
+                    client.run(refused -> {
+                        Throwable failure = catchThrowable(() -> put.apply(refused));
+                        assertThat(failure).hasMessageContaining("RenamedPut.line is in the place of text");
+                        client.withPropertyValues("coracle.accept-codec-shape=" + idIn(failure.getMessage()))
+                                .run(context -> assertThat(put.apply(context)).isNull());
+                    });
+                });
+    }
+
+    private static String idIn(String refusal) {
+        return refusal.replaceAll("(?s).*(shape-[0-9a-f]{8}).*", "$1");
     }
 
     /** Keeps the last text; its commands are records, and its results may be null. */

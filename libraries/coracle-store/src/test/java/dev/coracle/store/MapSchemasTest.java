@@ -97,6 +97,34 @@ class MapSchemasTest {
         refusedFor("in the place of cents", () -> map("older", Renamed.class).get("nail"));
     }
 
+    sealed interface Both {
+        record Item(long cents) implements Both {}
+
+        record Note(String text) implements Both {}
+    }
+
+    sealed interface Other {
+        record Gift() implements Other {}
+    }
+
+    sealed interface Taxed {
+        record Item(long cents, long tax) implements Taxed {}
+    }
+
+    sealed interface Rebated {
+        record Item(long cents, long rebate) implements Rebated {}
+    }
+
+    @Test
+    void aNewFieldIsRecordedAlthoughTheLastWriterLackedItsSubtype() {
+        map("subtypes", Both.class).put("rope", new Both.Item(1000));
+        map("subtypes", Other.class).put("nail", new Other.Gift());
+        map("subtypes", Taxed.class).put("rope", new Taxed.Item(1000, 190));
+        refusedFor(
+                "Item.rebate is in the place of",
+                () -> map("subtypes", Rebated.class).get("rope"));
+    }
+
     @Test
     void aRollbackWorksButTheAddedPositionStaysTaken() {
         map("added", Price.class).put("rope", PRICE);

@@ -6,6 +6,7 @@ import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.MembershipLogReplayer;
 import dev.coracle.internal.hosts.directory.HostDirectoryReader;
 import dev.coracle.internal.raftify.RaftifyLibraryLogFormat;
+import dev.coracle.internal.records.WriterSchema;
 import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.state.LogFormat;
 import dev.coracle.node.StorageException;
@@ -22,13 +23,15 @@ import org.jspecify.annotations.Nullable;
  * @param file the cluster file, or null if the directory was not written by Coracle's framework
  * @param host the host's contents, or null if the directory does not belong to a host
  * @param group the name of the hosted group, or null if the log is not that of a hosted group
+ * @param schema the schema with which the commands were written
  */
 public record InspectedLog(
         ReadOnlyGroupLog log,
         @Nullable ClusterIdentityFile file,
         String kind,
         @Nullable HostDirectoryReader host,
-        @Nullable String group) {
+        @Nullable String group,
+        WriterSchema schema) {
     /** Returns the log's format, or null if the directory was not written by Coracle's framework. */
     @Nullable
     LogFormat format() {

@@ -2,7 +2,9 @@ package dev.coracle.internal.inspect;
 
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.directory.ClusterIdentityFile;
+import dev.coracle.internal.directory.CodecSchemaFile;
 import dev.coracle.internal.hosts.directory.HostDirectoryReader;
+import dev.coracle.internal.records.WriterSchema;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
 import dev.coracle.wal.internal.tools.WalContents;
@@ -55,7 +57,16 @@ public record LogFinder(Disk disk, @Nullable String group) {
                         file,
                         file == null ? ApplicationKindCompatibility.NONE : file.kind(),
                         null,
-                        null));
+                        null,
+                        file == null
+                                ? WriterSchema.UNKNOWN
+                                : CodecSchemaFile.readStopped(
+                                        disk,
+                                        location.get()
+                                                .log()
+                                                .toAbsolutePath()
+                                                .resolve("..")
+                                                .normalize())));
                 contents.damage().ifPresent(damage -> notes.accept("damaged, later entries are not shown: " + damage));
                 return (contents.damage().isEmpty() ? WalVerdict.SOUND : WalVerdict.DAMAGED).exitStatus();
             }
@@ -70,10 +81,16 @@ public record LogFinder(Disk disk, @Nullable String group) {
         notes.accept("found host " + directory);
         host.notes().forEach(notes);
         if (group == null) {
-            action.on(new InspectedLog(host.root(), host.file(), ApplicationKindCompatibility.HOST, host, null));
+            action.on(new InspectedLog(
+                    host.root(), host.file(), ApplicationKindCompatibility.HOST, host, null, WriterSchema.UNKNOWN));
         } else if (host.groups().contains(group)) {
             action.on(new InspectedLog(
-                    host.log(group), host.file(), host.metadata(group).traits().kind(), host, group));
+                    host.log(group),
+                    host.file(),
+                    host.metadata(group).traits().kind(),
+                    host,
+                    group,
+                    host.schemaOf(disk, group)));
         } else {
             notes.accept("not a log: " + host.noSuchGroup(group));
             return WalVerdict.NO_LOG.exitStatus();

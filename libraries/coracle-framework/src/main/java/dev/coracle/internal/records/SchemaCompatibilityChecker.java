@@ -65,7 +65,7 @@ public final class SchemaCompatibilityChecker {
     private void compareByName(List<CodecSchema.Part> oldParts, List<CodecSchema.Part> newParts) {
         List<String> oldNames = names(oldParts);
         for (CodecSchema.Part part : newParts) {
-            int position = oldNames.indexOf(part.name());
+            int position = oldNames.indexOf(CodecSchemaMerger.plainName(part));
             if (position >= 0) {
                 compare(part.name(), oldParts.get(position), part);
             }
@@ -146,7 +146,7 @@ public final class SchemaCompatibilityChecker {
                 .toList();
     }
 
-    private static List<String> names(List<CodecSchema.Part> parts) {
+    static List<String> names(List<CodecSchema.Part> parts) {
         return parts.stream().map(CodecSchemaMerger::plainName).toList();
     }
 
