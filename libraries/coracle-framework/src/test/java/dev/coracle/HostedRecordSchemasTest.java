@@ -181,8 +181,8 @@ class HostedRecordSchemasTest {
                         group -> new Stock<>(SwappedCounts.class, new SwappedCounts(0, 0)),
                         Codec.int64(),
                         Codec.int64())));
-        Await.until(
-                () -> swapped.memberStatus().join().activity().unreadyReason().contains("has failed to start"));
+        Await.until(() ->
+                swapped.memberStatus().join().activity().unreadyReason().contains("contradicts the log of \"bank\""));
         assertThat(swapped.status("bank").orElseThrow().problem().orElseThrow()).contains("SwappedCounts.free moved");
         assertThat(swapped.memberStatus().join().isReady()).isFalse();
     }

@@ -13,6 +13,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -119,6 +120,27 @@ class InitialSnapshotTest {
         }
         assertThat(machine.calls).containsExactly("snapshot", "apply");
         assertRestartHas(10);
+    }
+
+    @Test
+    void aFounderThatHasLostItsSnapshotsRestoresItsInitialState() throws Exception {
+        external.set(7);
+        try (var raft = builder("a", new Sum(external)).start()) {
+            raft.propose(10L).join();
+        }
+        Path copy = root.resolve("a/initial-snapshot");
+        assertThat(HexFormat.of().formatHex(Files.readAllBytes(copy))).isEqualTo("0100000000000000079b11da00");
+        for (int run = 0; run < 2; run++) {
+            try (var snapshots = Files.list(root.resolve("a/snap"))) {
+                for (Path file : snapshots.toList()) {
+                    Files.delete(file);
+                }
+            }
+            try (var raft = builder("a", new Sum(external)).start()) {
+                assertThat(raft.read(Sum::value).join()).isEqualTo(17);
+            }
+        }
+        assertRestartHas(17);
     }
 
     @Test

@@ -154,6 +154,11 @@ final class InitialStateMachineSnapshot {
         return !changed && state == null;
     }
 
+    /** Returns the copy of the initial state, or null if there is none. */
+    byte @Nullable [] copy() {
+        return state;
+    }
+
     /** Writes a snapshot of the initial state, and keeps a copy of it. */
     void writeAndCopy(StateMachine.PinnedState pinned, OutputStream out) throws IOException {
         CopyingStream copying = new CopyingStream(out);

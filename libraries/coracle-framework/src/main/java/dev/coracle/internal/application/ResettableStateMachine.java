@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,6 +60,8 @@ public final class ResettableStateMachine<C, R extends @Nullable Object> impleme
     /** Whether the node takes a snapshot of the initial state. If not, this wrapper takes one for itself. */
     private boolean nodeTakesSnapshot;
 
+    private Consumer<byte[]> initialStateReceiver = state -> {};
+
     /**
      * Creates the wrapper for one member.
      *
@@ -82,6 +85,11 @@ public final class ResettableStateMachine<C, R extends @Nullable Object> impleme
         } else {
             stale = !initial.begin(machine, hasSnapshot, usesInitialSnapshot && !isFounder);
         }
+    }
+
+    /** Sets the receiver of a small initial state, which is called when a snapshot has written that state. */
+    public void onInitialState(Consumer<byte[]> receiver) {
+        initialStateReceiver = receiver;
     }
 
     /** Records that the current thread may call the state machine directly, for example to run a query. */
@@ -122,6 +130,7 @@ public final class ResettableStateMachine<C, R extends @Nullable Object> impleme
         requireReset();
         addCaller();
         boolean copies = !onDisk && initial.needsCopy();
+        boolean isInitial = !changed;
         PinnedState pinned = Objects.requireNonNull(delegate.snapshot(), "snapshot() returned null");
         return new PinnedState() {
             @Override
@@ -131,6 +140,12 @@ public final class ResettableStateMachine<C, R extends @Nullable Object> impleme
                     initial.writeAndCopy(pinned, out);
                 } else {
                     pinned.writeTo(out);
+                }
+                byte[] copy = isInitial ? initial.copy() : null;
+                if (copy != null) {
+                    // An interrupt flag that the state machine has set would fail the receiver's write.
+                    Thread.interrupted();
+                    initialStateReceiver.accept(copy);
                 }
             }
 

@@ -2,19 +2,33 @@ package dev.coracle.internal.local;
 
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.node.Disk;
+import dev.coracle.node.DiskFile;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An empty file that a founder creates at its first start, to record that it takes a snapshot before its first command.
+ * A file that a founder creates at its first start, to record that it takes a snapshot before its first command.
  * If a crash prevents that snapshot, the file shows that the commands in the log have not been applied yet. Older
  * versions neither create nor read it.
+ *
+ * <p>The file is empty until that snapshot is written. It then gets a copy of a small initial state, which resets the
+ * state machine if all snapshots are lost while the log is still complete. The copy consists of a version byte, the
+ * state, and a CRC-32C of both.
  */
 public record InitialSnapshotMarkerFile(Disk disk, Path directory) {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
     private static final String NAME = "initial-snapshot";
+
+    private static final byte VERSION = 1;
+
+    /** A limit for reading a corrupt file, far above the size of any copy. */
+    private static final int MAX_BYTES = 16 << 20;
 
     public boolean exists() {
         try {
@@ -32,8 +46,45 @@ public record InitialSnapshotMarkerFile(Disk disk, Path directory) {
             disk.open(directory.resolve(NAME), Disk.Mode.CREATE_OR_TRUNCATE).close();
             disk.syncDirectory(directory);
         } catch (IOException e) {
-            LOG.warn(
-                    "cannot create {} ({}): check the disk and its permissions", directory.resolve(NAME), e.toString());
+            warn(e);
         }
+    }
+
+    /** Stores the copy. It needs no sync, because the snapshot itself is durable. */
+    public void writeState(byte[] state) {
+        ByteBuffer bytes = ByteBuffer.allocate(1 + state.length + Integer.BYTES)
+                .put(VERSION)
+                .put(state);
+        bytes.putInt(checksum(bytes.array(), bytes.position()));
+        try (DiskFile file = disk.open(directory.resolve(NAME), Disk.Mode.CREATE_OR_TRUNCATE)) {
+            file.write(bytes.flip(), 0);
+        } catch (IOException e) {
+            warn(e);
+        }
+    }
+
+    /** Returns the copy of the initial state, or null if the file has no intact one. */
+    public byte @Nullable [] readState() throws IOException {
+        if (!exists()) {
+            return null;
+        }
+        try (DiskFile file = disk.open(directory.resolve(NAME), Disk.Mode.READ)) {
+            ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(file.size(), MAX_BYTES));
+            file.read(bytes, 0);
+            int end = bytes.capacity() - Integer.BYTES;
+            return end > 0 && bytes.get(0) == VERSION && bytes.getInt(end) == checksum(bytes.array(), end)
+                    ? Arrays.copyOfRange(bytes.array(), 1, end)
+                    : null;
+        }
+    }
+
+    private static int checksum(byte[] bytes, int length) {
+        CRC32C checksum = new CRC32C();
+        checksum.update(bytes, 0, length);
+        return (int) checksum.getValue();
+    }
+
+    private void warn(IOException e) {
+        LOG.warn("cannot create {} ({}): check the disk and its permissions", directory.resolve(NAME), e.toString());
     }
 }
