@@ -234,7 +234,7 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
      * Asserts that the state machine's snapshot code is correct. This method applies the commands in {@code script} one
      * by one, and takes a snapshot after each. Every snapshot must be complete, must be unaffected by later commands,
      * and must replace the existing state when it is restored. For a {@link DiskStateMachine}, the checkpoints are
-     * checked instead.
+     * checked instead. An {@link dev.coracle.InPlaceStateMachine} must also keep its state when it is closed and reopened.
      *
      * <p>The check uses new state machine instances, and does not touch the cluster. Events, messages and timers are
      * discarded, so no timer fires.

@@ -1,5 +1,6 @@
 package dev.coracle.junit;
 
+import dev.coracle.InPlaceStateMachine;
 import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
 import dev.coracle.DiskStateMachine;
@@ -62,9 +63,11 @@ final class SnapshotRoundTripCheck<C, R extends @Nullable Object, S extends Stat
     void run() {
         int all = commands.size();
         Mistakes mistakes;
+        boolean inPlace;
         try (TemporaryDiskStateMachines disks = new TemporaryDiskStateMachines()) {
             S first = after(0, disks);
-            mistakes = first instanceof DiskStateMachine ? OF_CHECKPOINTS : OF_SNAPSHOTS;
+            inPlace = first instanceof InPlaceStateMachine;
+            mistakes = first instanceof DiskStateMachine && !inPlace ? OF_CHECKPOINTS : OF_SNAPSHOTS;
             requireSameFrom(
                     0,
                     first,
@@ -85,6 +88,8 @@ final class SnapshotRoundTripCheck<C, R extends @Nullable Object, S extends Stat
         counts().forEach(count -> check(count, count, all, mistakes.notReplacing));
         if (mistakes.equals(OF_CHECKPOINTS)) {
             counts().forEach(this::checkLinks);
+        } else if (inPlace) {
+            counts().forEach(this::checkRestart);
         }
     }
 
@@ -117,7 +122,7 @@ final class SnapshotRoundTripCheck<C, R extends @Nullable Object, S extends Stat
             S target = after(restoredAfter, disks);
             Runnable goOn =
                     () -> IntStream.range(pinnedAfter, writtenAfter).forEach(position -> apply(source, position));
-            if (source instanceof DiskStateMachine<?, ?> onDisk) {
+            if (source instanceof DiskStateMachine<?, ?> onDisk && !(source instanceof InPlaceStateMachine)) {
                 Path checkpoint = disks.checkpoint(onDisk);
                 goOn.run();
                 // Take a second checkpoint to force the storage engine to flush. If that flush wrongly modifies files
@@ -130,6 +135,7 @@ final class SnapshotRoundTripCheck<C, R extends @Nullable Object, S extends Stat
                     goOn.run();
                     pinned.writeTo(bytes);
                 }
+                disks.empty(target);
                 target.restore(new ByteArrayInputStream(bytes.toByteArray()));
             }
             requireSameFrom(pinnedAfter, target, disks, failure);
@@ -150,6 +156,17 @@ final class SnapshotRoundTripCheck<C, R extends @Nullable Object, S extends Stat
                 requireSameFrom(count, machine, disks, failure);
                 disks.checkpoint((DiskStateMachine<?, ?>) machine);
             }
+        });
+    }
+
+    /** Checks that a new instance finds the whole state in the files that another one has closed. */
+    private void checkRestart(int count) {
+        String failure = "a restart after command " + count
+                + " loses state: close must write the whole state to the files, and open must load all of it";
+        step(failure, disks -> {
+            S machine = after(0, disks);
+            disks.restart((DiskStateMachine<?, ?>) after(count, disks), (DiskStateMachine<?, ?>) machine);
+            requireSameFrom(count, machine, disks, failure);
         });
     }
 

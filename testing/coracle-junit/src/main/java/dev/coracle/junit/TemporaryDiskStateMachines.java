@@ -1,14 +1,14 @@
 package dev.coracle.junit;
 
+import java.util.Objects;
+import java.util.Map;
 import dev.coracle.DiskStateMachine;
 import dev.coracle.StateMachine;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Collections;
 import java.util.IdentityHashMap;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -17,14 +17,39 @@ import java.util.stream.Stream;
  */
 final class TemporaryDiskStateMachines implements AutoCloseable {
     private final TemporaryDirectory files = new TemporaryDirectory();
-    private final Set<DiskStateMachine<?, ?>> open = Collections.newSetFromMap(new IdentityHashMap<>());
+    private final Map<DiskStateMachine<?, ?>, Path> open = new IdentityHashMap<>();
 
     /** Opens a disk state machine in an empty directory. Does nothing for an in-memory state machine. */
     void open(StateMachine<?, ?> machine) throws Exception {
         if (machine instanceof DiskStateMachine<?, ?> onDisk) {
-            onDisk.open(Files.createDirectory(files.newName()));
-            open.add(onDisk);
+            open(onDisk, Files.createDirectory(files.newName()));
         }
+    }
+
+    private void open(DiskStateMachine<?, ?> machine, Path directory) throws Exception {
+        machine.open(directory);
+        open.put(machine, directory);
+    }
+
+    /** Closes a disk state machine, and returns the directory that it has left. */
+    private Path close(DiskStateMachine<?, ?> machine) throws Exception {
+        Path directory = Objects.requireNonNull(open.remove(machine));
+        machine.close();
+        return directory;
+    }
+
+    /** Reopens a disk state machine in an empty directory, as a member does before {@code restore}. */
+    void empty(StateMachine<?, ?> machine) throws Exception {
+        if (machine instanceof DiskStateMachine<?, ?> onDisk) {
+            close(onDisk);
+            open(machine);
+        }
+    }
+
+    /** Closes two disk state machines, and opens the second on the files of the first, as a clean restart does. */
+    void restart(DiskStateMachine<?, ?> before, DiskStateMachine<?, ?> after) throws Exception {
+        close(after);
+        open(after, close(before));
     }
 
     Path checkpoint(DiskStateMachine<?, ?> machine) throws Exception {
@@ -35,10 +60,8 @@ final class TemporaryDiskStateMachines implements AutoCloseable {
 
     /** Closes a disk state machine, and reopens it from the files of a checkpoint. */
     void install(DiskStateMachine<?, ?> machine, Path checkpoint) throws Exception {
-        open.remove(machine);
-        machine.close();
-        machine.open(fill(machine, checkpoint));
-        open.add(machine);
+        close(machine);
+        open(machine, fill(machine, checkpoint));
     }
 
     private Path fill(DiskStateMachine<?, ?> machine, Path checkpoint) throws IOException {
@@ -61,7 +84,7 @@ final class TemporaryDiskStateMachines implements AutoCloseable {
     @Override
     public void close() {
         try (files) {
-            for (DiskStateMachine<?, ?> machine : open) {
+            for (DiskStateMachine<?, ?> machine : open.keySet()) {
                 machine.close();
             }
         } catch (Exception e) {

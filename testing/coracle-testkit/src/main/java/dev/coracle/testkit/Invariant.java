@@ -143,6 +143,11 @@ public enum Invariant {
      */
     OPEN_BEFORE_USE,
     /**
+     * A member opens an in-place state machine either in an empty directory, or on exactly the files that a successful
+     * {@code close} has left, even after a power cut.
+     */
+    KEPT_FILES_INTACT,
+    /**
      * A member with an in-memory state machine never receives or starts from a checkpoint, which is the snapshot format
      * of on-disk state machines.
      */

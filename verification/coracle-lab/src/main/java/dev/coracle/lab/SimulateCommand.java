@@ -61,6 +61,9 @@ final class SimulateCommand implements Callable<Integer> {
             description = "Simulates hosts, each with several groups and shards on one log and one port.")
     private boolean hosts;
 
+    @Option(names = "--in-place", description = "Simulates state machines whose files survive a clean restart.")
+    private boolean inPlace;
+
     @Option(
             names = "--effects",
             description = "Simulates events, timers, messages and keys, on single members and on hosts.")
@@ -157,6 +160,9 @@ final class SimulateCommand implements Callable<Integer> {
         require(
                 !bank || !(store || disk || pods || hosts || effects || placement),
                 "--bank: must not be given with --store, --disk, --pods, --hosts, --effects or --placement");
+        require(
+                !inPlace || !(store || disk || pods || hosts || effects || placement || bank),
+                "--in-place: must not be given with another kind of simulation");
 
         Simulation<?, ?, ?> simulation = chosenSimulation().hosts(nodes);
         if (System.getenv("CORACLE_LOG") == null) {
@@ -186,6 +192,9 @@ final class SimulateCommand implements Callable<Integer> {
     }
 
     private Simulation<?, ?, ?> chosenSimulation() {
+        if (inPlace) {
+            return Scenarios.ofRegistersInPlace();
+        }
         if (bank) {
             return Scenarios.ofBank();
         }
@@ -285,6 +294,7 @@ final class SimulateCommand implements Callable<Integer> {
     private String options() {
         String options = (store ? " --store" : "")
                 + (disk ? " --disk" : "")
+                + (inPlace ? " --in-place" : "")
                 + (pods ? " --pods" : "")
                 + (hosts ? " --hosts" : "")
                 + (effects ? " --effects" : "")

@@ -38,6 +38,18 @@ public final class Scenarios {
     }
 
     /**
+     * Returns a simulation of the key-value workload of {@link #ofRegisters}, with the state kept in an
+     * {@link dev.coracle.InPlaceStateMachine} on the simulated disks. Even seeds use standalone members. Odd seeds use
+     * hosts, and half of those move replicas.
+     */
+    public static Simulation<?, ?, ?> ofRegistersInPlace() {
+        return TestkitAccess.simulation((seed, options) -> seed % 2 == 0
+                ? new WorkloadSimulation<>(new RegisterWorkload(), seed, options, false).withFilesInPlace()
+                : new MultiGroupSimulation<>(() -> new RegisterWorkload(100), seed, options, false, seed % 4 == 3)
+                        .withFilesInPlace());
+    }
+
+    /**
      * Returns a simulation of a {@link dev.coracle.store.Store} cluster and of client processes that use the store's
      * locks, elections, maps and counters. Faults are injected into the client processes too.
      *

@@ -41,6 +41,7 @@ class HarnessBugsMachineryTest {
                 CheckpointBugs.ALL,
                 FileStateBugs.ALL,
                 NewCommandBugs.ALL,
+                CleanRestartBugs.ALL,
                 PodBugs.ALL,
                 LostMemberBugs.ALL,
                 LeadershipBugs.ALL,

@@ -120,6 +120,9 @@ final class HarnessHunt {
         if (ConsistencyBugs.ALL.contains(mutant)) {
             return "consistency";
         }
+        if (CleanRestartBugs.ALL.contains(mutant)) {
+            return "restarts";
+        }
         if (FileStateBugs.ALL.contains(mutant)) {
             return "files";
         }

@@ -1,5 +1,6 @@
 package dev.coracle.scenarios.mutants;
 
+import dev.coracle.scenarios.CleanRestartScenario;
 import dev.coracle.scenarios.ConsistencySimulation;
 import dev.coracle.scenarios.FirstStartScenario;
 import dev.coracle.scenarios.LeadershipSimulation;
@@ -33,6 +34,10 @@ public final class SeedWorld {
             }
             if (kind.equals("commands")) {
                 NewCommandScenario.run(seed);
+                return "";
+            }
+            if (kind.equals("restarts")) {
+                CleanRestartScenario.run(seed);
                 return "";
             }
             if (kind.equals("files")) {

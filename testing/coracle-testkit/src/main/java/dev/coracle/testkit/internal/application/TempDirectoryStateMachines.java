@@ -1,5 +1,6 @@
 package dev.coracle.testkit.internal.application;
 
+import dev.coracle.InPlaceStateMachine;
 import dev.coracle.DiskStateMachine;
 import dev.coracle.EntryInfo;
 import dev.coracle.StateMachine;
@@ -55,6 +56,9 @@ public final class TempDirectoryStateMachines implements AutoCloseable {
             }
         }
     }
+
+    /** The only file in the checkpoint of an {@link InPlaceStateMachine}. */
+    private static final String SNAPSHOT = "snapshot";
 
     private final Map<Long, Checkpoint> checkpoints = new HashMap<>();
     private final IdentityHashMap<SimDisk, Path> kept = new IdentityHashMap<>();
@@ -190,7 +194,11 @@ public final class TempDirectoryStateMachines implements AutoCloseable {
 
         private Checkpoint checkpoint() throws Exception {
             Path target = newName();
-            machine.checkpoint(target);
+            if (machine instanceof InPlaceStateMachine) {
+                writeSnapshotAndReopen(target);
+            } else {
+                machine.checkpoint(target);
+            }
             origin.requireUnchanged();
             Map<String, Long> files = new TreeMap<>();
             for (Path file : tree(target)) {
@@ -202,8 +210,25 @@ public final class TempDirectoryStateMachines implements AutoCloseable {
             return new Checkpoint(target, files);
         }
 
+        /** Saves an in-place state machine's snapshot, and checks that a clean restart would keep its state. */
+        private void writeSnapshotAndReopen(Path target) throws Exception {
+            try (PinnedState pinned = machine.snapshot();
+                    OutputStream out = Files.newOutputStream(Files.createDirectory(target).resolve(SNAPSHOT))) {
+                pinned.writeTo(out);
+            }
+            long before = digest();
+            machine.close();
+            machine.open(Objects.requireNonNull(directory));
+            if (digest() != before) {
+                throw new IOException("close must write the whole state to the files, and open must load it");
+            }
+        }
+
         private long digest() throws IOException {
             Optional<PinnedState> digest = machine.digest();
+            if (digest.isEmpty() && machine instanceof InPlaceStateMachine) {
+                return checksum(machine.snapshot());
+            }
             return digest.isPresent() ? checksum(digest.get()) : 0;
         }
 
@@ -230,9 +255,15 @@ public final class TempDirectoryStateMachines implements AutoCloseable {
                     delete(old);
                 }
                 if (checkpoint != null) {
-                    Path filled = fill(checkpoint);
+                    boolean inPlace = machine instanceof InPlaceStateMachine;
+                    Path filled = fill(inPlace ? Checkpoint.EMPTY : checkpoint);
                     machine.open(filled);
                     directory = filled;
+                    if (inPlace && !checkpoint.files().isEmpty()) {
+                        try (InputStream in = Files.newInputStream(checkpoint.directory().resolve(SNAPSHOT))) {
+                            machine.restore(in);
+                        }
+                    }
                     origin = checkpoint;
                 }
             } catch (Exception e) {

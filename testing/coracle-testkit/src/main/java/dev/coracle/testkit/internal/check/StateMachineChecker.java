@@ -372,6 +372,15 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
         public byte[] save() {
             byte[] state = currentBytes();
             onSnapshot(count, fingerprint(state), source);
+            return withCount(state);
+        }
+
+        /** Returns the state like {@link #save}, without checking it, because a command may just have failed. */
+        public byte[] saveUnchecked() {
+            return withCount(currentBytes());
+        }
+
+        private byte[] withCount(byte[] state) {
             return ByteBuffer.allocate(Long.BYTES + state.length)
                     .put(state)
                     .putLong(count)

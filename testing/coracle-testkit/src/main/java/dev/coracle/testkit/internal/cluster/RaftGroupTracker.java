@@ -1,5 +1,8 @@
 package dev.coracle.testkit.internal.cluster;
 
+import dev.coracle.InPlaceStateMachine;
+import java.util.SplittableRandom;
+import dev.coracle.testkit.internal.application.SimulatedInPlaceStateMachine;
 import dev.coracle.Codec;
 import dev.coracle.DiskStateMachine;
 import dev.coracle.Member;
@@ -93,6 +96,7 @@ public abstract class RaftGroupTracker<C, R extends @Nullable Object> {
     private final SimulatedNetwork.Observer traffic = new Traffic();
     private RaftSafetyChecker raftChecker;
     private @Nullable DiskStateMachineFactory diskMachines;
+    private SimulatedInPlaceStateMachine.@Nullable Factory inPlaceMachines;
     private int elections;
     private final Set<Long> everVoted = new HashSet<>();
     private final Set<Long> lostVote = new HashSet<>();
@@ -193,6 +197,9 @@ public abstract class RaftGroupTracker<C, R extends @Nullable Object> {
         machine.setBeforeApply(process::beforeApply);
         state.machine = machine;
         state.starts++;
+        if (inPlaceMachines != null) {
+            return inPlaceMachines.wrap(process, machine);
+        }
         return diskMachines == null ? machine : diskMachines.observe(process, machine);
     }
 
@@ -205,7 +212,9 @@ public abstract class RaftGroupTracker<C, R extends @Nullable Object> {
         if (!(machine instanceof DiskStateMachine<A, B> onDisk)) {
             return machine;
         }
-        machineChecker.explainCheckpoints();
+        if (!(machine instanceof InPlaceStateMachine)) {
+            machineChecker.explainCheckpoints();
+        }
         return realFiles.adapt(onDisk, Objects.requireNonNull(host.process()));
     }
 
@@ -289,6 +298,12 @@ public abstract class RaftGroupTracker<C, R extends @Nullable Object> {
      */
     public void setDiskMachines(DiskStateMachineFactory value) {
         diskMachines = value;
+    }
+
+    /** Makes members that start after this call keep their state in a file that is updated in place. */
+    public SimulatedInPlaceStateMachine.Factory keepFilesInPlace(SplittableRandom random) {
+        inPlaceMachines = new SimulatedInPlaceStateMachine.Factory(random, processes::violated);
+        return inPlaceMachines;
     }
 
     public Optional<DiskStateMachineFactory> diskMachines() {

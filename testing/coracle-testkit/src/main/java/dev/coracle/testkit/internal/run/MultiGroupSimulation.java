@@ -212,6 +212,12 @@ public final class MultiGroupSimulation<C, R extends @Nullable Object, S extends
         sendsHarmfulRequest = !places && options.faults().contains(Fault.HANGING_MACHINE) && random.nextInt(4) == 0;
     }
 
+    /** Gives the groups that exist from the start in-place state machines. Call this method before {@link #run}. */
+    public MultiGroupSimulation<C, R, S> withFilesInPlace() {
+        loads.forEach(load -> load.group().keepFilesInPlace(random.split()));
+        return this;
+    }
+
     private void violated(Invariant invariant, String text) {
         processes.violated(invariant, text);
     }

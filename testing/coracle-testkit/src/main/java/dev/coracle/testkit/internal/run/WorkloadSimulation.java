@@ -201,6 +201,12 @@ public final class WorkloadSimulation<C, R extends @Nullable Object, S extends S
         nemesis.endFaults();
     }
 
+    /** Gives the members in-place state machines. Call this method before {@link #run}. */
+    public WorkloadSimulation<C, R, S> withFilesInPlace() {
+        cluster.keepFilesInPlace(new SplittableRandom(seed));
+        return this;
+    }
+
     @Override
     public SeedReport run() {
         runFaults();
