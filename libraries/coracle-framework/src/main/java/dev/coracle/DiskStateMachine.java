@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A state machine that keeps its state in files, so that the state can be larger than the heap. Its snapshots are
  * checkpoints: sets of hard-linked files, whose cost depends only on what has changed. The member needs a data
- * directory and Coracle's native protocol (dialect).
+ * directory and Coracle's native protocol (dialect). For an engine that updates its files in place, implement
+ * {@link InPlaceStateMachine}, whose snapshots and restarts differ from those described here.
  *
  * <p>At every start, the member discards the working directory, restores it from the latest checkpoint, and replays the
  * later commands. The state machine therefore does not need to sync files, store a log index, or keep its own

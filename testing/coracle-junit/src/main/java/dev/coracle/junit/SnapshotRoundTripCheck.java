@@ -1,10 +1,10 @@
 package dev.coracle.junit;
 
-import dev.coracle.InPlaceStateMachine;
 import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
 import dev.coracle.DiskStateMachine;
 import dev.coracle.EntryInfo;
+import dev.coracle.InPlaceStateMachine;
 import dev.coracle.StateMachine;
 import dev.coracle.effects.ActiveStateMachine;
 import java.io.ByteArrayInputStream;

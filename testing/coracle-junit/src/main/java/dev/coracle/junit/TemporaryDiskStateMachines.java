@@ -1,7 +1,5 @@
 package dev.coracle.junit;
 
-import java.util.Objects;
-import java.util.Map;
 import dev.coracle.DiskStateMachine;
 import dev.coracle.StateMachine;
 import java.io.File;
@@ -9,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.IdentityHashMap;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
@@ -17,7 +16,7 @@ import java.util.stream.Stream;
  */
 final class TemporaryDiskStateMachines implements AutoCloseable {
     private final TemporaryDirectory files = new TemporaryDirectory();
-    private final Map<DiskStateMachine<?, ?>, Path> open = new IdentityHashMap<>();
+    private final IdentityHashMap<DiskStateMachine<?, ?>, Path> open = new IdentityHashMap<>();
 
     /** Opens a disk state machine in an empty directory. Does nothing for an in-memory state machine. */
     void open(StateMachine<?, ?> machine) throws Exception {

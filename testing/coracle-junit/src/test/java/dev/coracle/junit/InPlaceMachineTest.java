@@ -54,7 +54,8 @@ class InPlaceMachineTest {
     }
 
     private static void check(boolean saves) {
-        new SnapshotRoundTripCheck<Long, Long, Sum>(() -> new Sum(saves), Codec.int64(), state -> state.sum, List.of(1L, 2L))
+        new SnapshotRoundTripCheck<Long, Long, Sum>(
+                        () -> new Sum(saves), Codec.int64(), state -> state.sum, List.of(1L, 2L))
                 .run();
     }
 

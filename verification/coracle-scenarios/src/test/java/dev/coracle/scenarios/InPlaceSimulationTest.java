@@ -1,14 +1,14 @@
 package dev.coracle.scenarios;
 
-import java.time.Duration;
-import java.nio.file.Path;
-import java.io.InputStream;
-import java.io.IOException;
-import dev.coracle.testkit.SimulatedCluster;
-import dev.coracle.InPlaceStateMachine;
-import dev.coracle.Codec;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.Codec;
+import dev.coracle.InPlaceStateMachine;
+import dev.coracle.testkit.SimulatedCluster;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -54,7 +54,8 @@ class InPlaceSimulationTest {
             int host = cluster.addHost();
             for (long sum = 1; sum <= 3; sum++) {
                 cluster.startFirst(host, 1);
-                assertThat(cluster.runUntil(() -> cluster.member(host) != null, Duration.ofMinutes(1))).isTrue();
+                assertThat(cluster.runUntil(() -> cluster.member(host) != null, Duration.ofMinutes(1)))
+                        .isTrue();
                 assertThat(cluster.member(host).propose(1L).join()).isEqualTo(sum);
                 cluster.member(host).snapshot().join();
                 cluster.crash(host);

@@ -1,8 +1,8 @@
 package dev.coracle.testkit.internal.application;
 
-import dev.coracle.StateMachine;
 import dev.coracle.EntryInfo;
 import dev.coracle.InPlaceStateMachine;
+import dev.coracle.StateMachine;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import dev.coracle.testkit.Invariant;

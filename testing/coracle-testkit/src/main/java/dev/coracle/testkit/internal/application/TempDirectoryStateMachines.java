@@ -1,8 +1,8 @@
 package dev.coracle.testkit.internal.application;
 
-import dev.coracle.InPlaceStateMachine;
 import dev.coracle.DiskStateMachine;
 import dev.coracle.EntryInfo;
+import dev.coracle.InPlaceStateMachine;
 import dev.coracle.StateMachine;
 import dev.coracle.sim.SimDisk;
 import dev.coracle.testkit.internal.world.SimProcess;
@@ -213,7 +213,8 @@ public final class TempDirectoryStateMachines implements AutoCloseable {
         /** Saves an in-place state machine's snapshot, and checks that a clean restart would keep its state. */
         private void writeSnapshotAndReopen(Path target) throws Exception {
             try (PinnedState pinned = machine.snapshot();
-                    OutputStream out = Files.newOutputStream(Files.createDirectory(target).resolve(SNAPSHOT))) {
+                    OutputStream out =
+                            Files.newOutputStream(Files.createDirectory(target).resolve(SNAPSHOT))) {
                 pinned.writeTo(out);
             }
             long before = digest();
@@ -260,7 +261,8 @@ public final class TempDirectoryStateMachines implements AutoCloseable {
                     machine.open(filled);
                     directory = filled;
                     if (inPlace && !checkpoint.files().isEmpty()) {
-                        try (InputStream in = Files.newInputStream(checkpoint.directory().resolve(SNAPSHOT))) {
+                        try (InputStream in =
+                                Files.newInputStream(checkpoint.directory().resolve(SNAPSHOT))) {
                             machine.restore(in);
                         }
                     }

@@ -1,10 +1,8 @@
 package dev.coracle.testkit.internal.cluster;
 
-import dev.coracle.InPlaceStateMachine;
-import java.util.SplittableRandom;
-import dev.coracle.testkit.internal.application.SimulatedInPlaceStateMachine;
 import dev.coracle.Codec;
 import dev.coracle.DiskStateMachine;
+import dev.coracle.InPlaceStateMachine;
 import dev.coracle.Member;
 import dev.coracle.Raft;
 import dev.coracle.StartException;
@@ -22,6 +20,7 @@ import dev.coracle.raft.Message;
 import dev.coracle.raft.RoleName;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.application.DiskStateMachineFactory;
+import dev.coracle.testkit.internal.application.SimulatedInPlaceStateMachine;
 import dev.coracle.testkit.internal.application.TempDirectoryStateMachines;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.testkit.internal.base.SimulationTimeouts;
@@ -43,6 +42,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
