@@ -78,7 +78,6 @@ class StatusPageTest {
     }
 
     @Test
-    @SuppressWarnings("deprecation")
     void actionsAreDoneOrRefused() throws Exception {
         assertThat(post("/cluster/2/transfer")).isEqualTo(DONE);
         assertThat(data().path("members").get(1).path("role").asText()).isEqualTo("leader");

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -33,6 +34,17 @@ class AutomaticRemovalProcessesTest {
     static final class StoreMain {
         public static void main(String[] arguments) {
             System.exit(new CommandLine(new StoreCommand(level -> {})).execute(arguments));
+        }
+    }
+
+    /** Uses only the library, because this build's commands do not link against a release's jars. */
+    static final class ReleasedFounder {
+        public static void main(String[] arguments) throws Exception {
+            Store store = Store.start(member -> member.raftAddress(arguments[0])
+                    .founders(arguments[0])
+                    .dataDirectory(Path.of(arguments[1]))
+                    .removeLostAfter(Duration.ofSeconds(10), 3));
+            store.member().orElseThrow().stopped().join();
         }
     }
 
@@ -87,27 +99,34 @@ class AutomaticRemovalProcessesTest {
     void anEmptyFounderOfTheLastReleaseWaits() throws Exception {
         founder.destroyForcibly().waitFor();
         awaitVoters(3);
-        founder = Released.start(Released.newest().get(0), StoreMain.class, arguments("empty"));
+        founder = Released.start(
+                Released.newest().get(0),
+                ReleasedFounder.class,
+                addresses.get(0),
+                folder.resolve("empty").toString());
         try (Store client =
                 Store.builder().requestTimeout(Duration.ofMillis(300)).connect(to -> to.addresses(addresses.get(0)))) {
+            // The words of ae09dae9 and of 07dee10f.
+            Pattern reason = Pattern.compile("\\(a member of the cluster|its cluster still runs");
             Await.until(
                     "the founder waits",
-                    () -> String.valueOf(catchThrowable(client::status)).contains("(a member of the cluster"));
+                    () -> reason.matcher(String.valueOf(catchThrowable(client::status)))
+                            .find());
         }
     }
 
     private void startFounder() throws IOException {
-        founder = new ProcessBuilder(Jvm.small().command(StoreMain.class, arguments("founder")))
+        founder = new ProcessBuilder(Jvm.small().command(StoreMain.class, arguments()))
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
     }
 
-    private String[] arguments(String directory) {
+    private String[] arguments() {
         return new String[] {
             "--raft-address=" + addresses.get(0),
             "--founders=" + addresses.get(0),
-            "--data-dir=" + folder.resolve(directory),
+            "--data-dir=" + folder.resolve("founder"),
             "--remove-lost-after=10s"
         };
     }
