@@ -92,7 +92,12 @@ public final class ConsistencySimulation {
                     : random.nextInt(CountingCluster.FOUNDERS);
             if (step == joinAt) {
                 cluster.join(acknowledged);
-                run(1500);
+                // A new client may choose the joining member.
+                for (int i = 0; i < 3; i++) {
+                    run(30);
+                    var unused = read(cluster.connect(), Consistency.STALE, false);
+                }
+                run(1400);
             } else if (host >= CountingCluster.FOUNDERS || random.nextInt(3) == 0) {
                 processes.isolate(host);
                 run(200 + random.nextInt(1200));
@@ -103,7 +108,7 @@ public final class ConsistencySimulation {
             } else {
                 cluster.stop(host);
                 run(random.nextInt(600));
-                cluster.restartSlowly(host);
+                restart(host);
                 run(600);
             }
             IntStream.range(0, processes.hosts())
@@ -115,6 +120,16 @@ public final class ConsistencySimulation {
         }
         isLoaded = false;
         run(2000);
+    }
+
+    /** Restarts a member, and reads its state as early as possible. */
+    private void restart(int host) {
+        cluster.restartSlowly(host);
+        processes.runUntil(() -> cluster.accessOn(host) != null, PATIENCE);
+        Access access = cluster.accessOn(host);
+        if (access != null) {
+            var unused = read(access, Consistency.STALE, false);
+        }
     }
 
     private void keepWriting() {
@@ -190,7 +205,7 @@ public final class ConsistencySimulation {
                 .forEach(host -> processes.ifUp(host, () -> processes.kill(host)));
         if (random.nextBoolean()) {
             cluster.stop(survivor);
-            cluster.restartSlowly(survivor);
+            restart(survivor);
             processes.host(survivor).recover();
             run(1000);
         }

@@ -37,11 +37,11 @@ final class ConsistencyBugs {
                     "? CallKind.LEASE_QUERY :",
                     "? CallKind.QUERY :"),
             new Mutant(
-                    "a joining member serves stale reads",
+                    "a replaying member serves stale reads",
                     "ONLY_SETTLED_MEMBERS_SERVE",
                     "internal/local/MembershipAndLeaderTracker.java",
-                    " && replica.membership().configuration().contains(node.id())",
-                    ""),
+                    "node.hasReplayed() && replica.membership().configuration().contains(node.id())",
+                    "true"),
             new Mutant(
                     "a stale query that has started is retried",
                     "STALE_QUERIES_START_ONCE",
