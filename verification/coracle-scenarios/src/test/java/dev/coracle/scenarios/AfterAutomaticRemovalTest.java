@@ -233,7 +233,7 @@ class AfterAutomaticRemovalTest {
 
         @ParameterizedTest
         @ValueSource(strings = {"removed", "not removed", "one address known", "no majority"})
-        void foundersThatBootstrappedDuringAPartitionStopAtALateCall(String situation) {
+        void foundersThatBootstrappedDuringAPartitionStopWhenTheFirstClusterReachesThem(String situation) {
             int size = situation.equals("no majority") ? 4 : 7;
             if (situation.equals("one address known")) {
                 IntStream.range(3, size).forEach(host -> settings.get(host).join = addresses(1));
@@ -283,7 +283,7 @@ class AfterAutomaticRemovalTest {
         }
 
         @Test
-        void aForgottenMemberOfAnEarlierClusterStopsNothing() {
+        void aLeftoverMemberOfAnEarlierClusterDoesNotStopTheNewOne() {
             form(4);
             IntStream.range(0, 4).forEach(world::crash);
             world.run(STEP);
@@ -296,7 +296,7 @@ class AfterAutomaticRemovalTest {
         }
 
         @Test
-        void aRestoredCopyWithTheSameSettingsStopsNothing() throws Exception {
+        void aRestoredCopyWithTheSameSettingsStopsNoMember() throws Exception {
             form(4);
             world.kill(3);
             awaitVoters(0, 1, 2);
@@ -316,7 +316,7 @@ class AfterAutomaticRemovalTest {
         }
 
         @Test
-        void foundersWithHostNamesOutwaitACachedLookupFailureOnlyWithAutomaticRemoval() {
+        void foundersWaitForACachedDnsFailureToExpireOnlyWithAutomaticRemoval() {
             for (boolean removesLost : List.of(false, true)) {
                 Settings named = new Settings();
                 named.removesLost = removesLost;
@@ -541,7 +541,7 @@ class AfterAutomaticRemovalTest {
         }
 
         @Test
-        void aTerminationHookAvoidsTheWait() {
+        void aTerminationHookRemovesAMemberWithoutTheRemovalDelay() {
             replicas = 3;
             form(3);
             Duration begin = world.time();
