@@ -10,6 +10,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
+import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
 import dev.coracle.node.RaftNode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -343,6 +344,15 @@ class ArchitectureTest {
                         .isIn(allowed.get(module.folder()));
             }
         }
+    }
+
+    @Test
+    void thePackagesOfTheScenariosFormNoCycle() {
+        SlicesRuleDefinition.slices()
+                .matching(ROOT + ".scenarios.(*)..")
+                .should()
+                .beFreeOfCycles()
+                .check(MAIN);
     }
 
     @Test
