@@ -52,7 +52,7 @@ class BootstrapDiscoveryTest {
         worker.close();
     }
 
-    /** @param script the reply by address and round, counted from 1; null for the refusal of a released member */
+    /** @param script the reply by address and round, counted from 1; null for the refusal of a member below level 10 */
     private Outcome search(BiFunction<String, Integer, byte[]> script) throws Exception {
         MemberConfiguration<String, Long, Journal> settings =
                 new MemberConfiguration<>(new Journal(), Codec.utf8(), Codec.int64());
@@ -141,19 +141,13 @@ class BootstrapDiscoveryTest {
     }
 
     @Test
-    void aStrangerIsNotJoinedButAReleasedMemberIs() throws Exception {
+    void neitherAStrangerNorAMemberBelowLevel10IsJoined() throws Exception {
         List<String> others = List.of("x:1");
         byte[] stranger = new BootstrapProbeResult.InCluster(
                         new Configuration("default", others), 78, others, List.of(), List.of(), 0, false)
                 .encode();
-        assertThat(search((address, round) -> address.equals(B) ? stranger : null))
-                .isEqualTo(new Outcome.Join(List.of(C)));
-    }
-
-    @Test
-    void aReleasedMemberIsNotAskedWhileAnotherNamesItsCluster() throws Exception {
-        assertThat(search((address, round) -> address.equals(C) ? member(CLUSTER, 1) : null))
-                .isEqualTo(new Outcome.Join(List.of(C)));
+        assertThat(search((address, round) -> address.equals(C) ? null : round < 3 ? stranger : member(CLUSTER, 1)))
+                .isEqualTo(new Outcome.Join(List.of(B)));
     }
 
     /** Pods of different versions ask each other during an upgrade. */
