@@ -5,6 +5,7 @@ import dev.coracle.RaftHost;
 import dev.coracle.entities.internal.client.EntityAdminClient;
 import dev.coracle.entities.internal.client.EntityShardRouter;
 import dev.coracle.entities.internal.client.ExportImportRequestSender;
+import dev.coracle.entities.internal.format.EntityConstants;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -20,7 +21,7 @@ import java.util.function.Consumer;
  */
 public interface EntityAdmin {
     /** The name that stands for all command classes in {@link #pause}, {@link #resume} and {@link #paused}. */
-    String ALL_CLASSES = "*";
+    String ALL_CLASSES = EntityConstants.ALL_CLASSES;
 
     /** Returns the administrative client for an entity type that was added to the given host. */
     static EntityAdmin of(RaftHost host, String type) {

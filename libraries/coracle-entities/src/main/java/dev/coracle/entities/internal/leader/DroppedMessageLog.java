@@ -1,6 +1,6 @@
 package dev.coracle.entities.internal.leader;
 
-import dev.coracle.entities.Entities;
+import dev.coracle.entities.internal.format.EntityConstants;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.RequestFailureReason;
@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * debug logging is enabled, only the first few of each minute are logged, so that callers cannot flood the log.
  */
 public final class DroppedMessageLog {
-    private static final Logger LOG = LoggerFactory.getLogger(Entities.class);
+    private static final Logger LOG = LoggerFactory.getLogger(EntityConstants.LOGGER_NAME);
     private static final int MAX_LINES_PER_MINUTE = 10;
 
     private final String group;

@@ -1,6 +1,6 @@
 package dev.coracle.entities.internal.leader;
 
-import dev.coracle.entities.EntityAdmin;
+import dev.coracle.entities.internal.format.EntityConstants;
 import dev.coracle.entities.internal.format.ShardCountersAndCursors.Suspicion;
 import dev.coracle.entities.internal.schema.SchemaVersion;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
@@ -65,7 +65,8 @@ final class PausedCommandFilter {
     boolean includes(PendingTimerOrMessage job) {
         return !names.isEmpty()
                 && !job.isForced()
-                && (names.contains(EntityAdmin.ALL_CLASSES) || names.contains(version.currentName(job.commandClass())));
+                && (names.contains(EntityConstants.ALL_CLASSES)
+                        || names.contains(version.currentName(job.commandClass())));
     }
 
     void pause(String commandClass, int cause) {
@@ -76,7 +77,8 @@ final class PausedCommandFilter {
     }
 
     void resume(String commandClass) {
-        batch.suspicions.removeIf(pause -> commandClass.equals(EntityAdmin.ALL_CLASSES) || isFor(pause, commandClass));
+        batch.suspicions.removeIf(
+                pause -> commandClass.equals(EntityConstants.ALL_CLASSES) || isFor(pause, commandClass));
     }
 
     void endAutomaticPause(String commandClass) {

@@ -1,7 +1,7 @@
 package dev.coracle.entities.internal.leader;
 
-import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.EntityConstants;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.ShardMetadata;
 import dev.coracle.entities.internal.format.ShardRequest;
@@ -99,7 +99,10 @@ public final class ShardBatchBuilder {
                 turn, batch, handlers, new EntityAdminHandler(schemas, group, batch, queue, handlers, paused), schemas);
         boolean isClosed = batch.fence.isClosed();
         BooleanSupplier outcomes = tasks.begin(
-                batch, metadata.progress().tasks(), isClosed ? Set.of(EntityAdmin.ALL_CLASSES) : paused.names, turn);
+                batch,
+                metadata.progress().tasks(),
+                isClosed ? Set.of(EntityConstants.ALL_CLASSES) : paused.names,
+                turn);
         // While the shard is frozen or importing, its stored tasks must not change. The outcomes of running tasks
         // therefore stay in memory.
         List<BooleanSupplier> sources = new ArrayList<>(

@@ -1,8 +1,8 @@
 package dev.coracle.entities.internal.leader;
 
-import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.TaskHandler;
 import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.EntityConstants;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.ShardCountersAndCursors.TaskCounts;
 import dev.coracle.entities.internal.format.StoredTask;
@@ -150,7 +150,7 @@ public final class ShardTaskRunner {
             if (type != null) {
                 boolean mayStart = count.queued() > 0
                         && !tasksAreHeld(turn)
-                        && !paused.contains(EntityAdmin.ALL_CLASSES)
+                        && !paused.contains(EntityConstants.ALL_CLASSES)
                         && !paused.contains(name)
                         && !paused.contains(type.name())
                         // Start no new tasks while more tasks have finished than one log entry can record.

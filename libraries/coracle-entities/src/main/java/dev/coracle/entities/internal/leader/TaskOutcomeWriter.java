@@ -1,6 +1,6 @@
 package dev.coracle.entities.internal.leader;
 
-import dev.coracle.entities.Entities;
+import dev.coracle.entities.internal.format.EntityConstants;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * once, and is retried or paused like any other timer.
  */
 final class TaskOutcomeWriter {
-    private static final Logger LOG = LoggerFactory.getLogger(Entities.class);
+    private static final Logger LOG = LoggerFactory.getLogger(EntityConstants.LOGGER_NAME);
 
     /** The number of times that one task must fail before the shard warns. Fewer failures are ordinary. */
     private static final int FAILURES_BEFORE_WARNING = 3;

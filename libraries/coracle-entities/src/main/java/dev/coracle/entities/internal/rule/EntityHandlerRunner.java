@@ -5,6 +5,7 @@ import dev.coracle.entities.Entities;
 import dev.coracle.entities.Query;
 import dev.coracle.entities.Refusal;
 import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.EntityConstants;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.RequestFailureReason;
@@ -34,7 +35,7 @@ public final class EntityHandlerRunner<S> {
     /** The maximum size of a result, and of the rows returned by one range read. */
     static final int MAX_READ_BYTES = 4 << 20;
 
-    private static final Logger LOG = LoggerFactory.getLogger(Entities.class);
+    private static final Logger LOG = LoggerFactory.getLogger(EntityConstants.LOGGER_NAME);
 
     /**
      * An encoded command that is to be run on the entity with the given key.

@@ -1,6 +1,6 @@
 package dev.coracle.entities.internal.schema;
 
-import dev.coracle.entities.Entities;
+import dev.coracle.entities.internal.format.EntityConstants;
 import dev.coracle.entities.internal.format.EventSchemaHistory;
 import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import dev.coracle.internal.extension.SchemaRecordingStateMachine.SchemaStore;
@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * replica may lead its shard. Thread-safe.
  */
 public final class SchemaDeploymentValidator {
-    private static final Logger LOG = LoggerFactory.getLogger(Entities.class);
+    private static final Logger LOG = LoggerFactory.getLogger(EntityConstants.LOGGER_NAME);
 
     private final SchemaVersion own;
     private final ShardEventSchemas events;

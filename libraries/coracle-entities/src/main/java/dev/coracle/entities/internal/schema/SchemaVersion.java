@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.coracle.effects.Topic;
 import dev.coracle.entities.Command;
-import dev.coracle.entities.Entities;
 import dev.coracle.entities.internal.conversion.DeclaredSchemaChanges;
 import dev.coracle.entities.internal.conversion.MigrationReviewCheck;
 import dev.coracle.entities.internal.conversion.SchemaTypeNode;
 import dev.coracle.entities.internal.conversion.ValueMigration;
 import dev.coracle.entities.internal.conversion.ValueSchema;
+import dev.coracle.entities.internal.format.EntityConstants;
 import dev.coracle.entities.internal.format.SchemaHistory;
 import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.internal.records.WrappedRecordCodecs;
@@ -272,7 +272,7 @@ public final class SchemaVersion {
 
     void warnOnce(String text) {
         if (isNew(text)) {
-            LoggerFactory.getLogger(Entities.class).warn(text);
+            LoggerFactory.getLogger(EntityConstants.LOGGER_NAME).warn(text);
         }
     }
 

@@ -5,9 +5,9 @@ import dev.coracle.effects.Effects;
 import dev.coracle.effects.Recipient;
 import dev.coracle.effects.Returned;
 import dev.coracle.effects.Topic;
-import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.Refusal;
 import dev.coracle.entities.internal.format.ChangePoll;
+import dev.coracle.entities.internal.format.EntityConstants;
 import dev.coracle.entities.internal.format.FieldSearch;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.RequestFailureReason;
@@ -165,7 +165,7 @@ public interface ShardStateMachine
                 .map(pause -> (version.taskNamed(pause.commandClass()) == null
                                 ? "the timers and messages of "
                                 : "the tasks of ")
-                        + (pause.commandClass().equals(EntityAdmin.ALL_CLASSES)
+                        + (pause.commandClass().equals(EntityConstants.ALL_CLASSES)
                                 ? "all classes"
                                 : version.allNamesOf(pause.commandClass()).get(0))
                         + (pause.isAutomaticPause()
