@@ -25,6 +25,11 @@ final class DocumentedApi {
             + "|dev\\.coracle\\.(raft|wal)\\.[a-z]+\\..*|dev\\.coracle\\.node\\.(host|text|transport)\\..*"
             + "|.*\\.(World|Network|Caller|GroupService|(Deciding|SchemaRecording)StateMachine|Codec\\$Shaped)\\b.*");
 
+    /** The methods that the Javadoc hides, although their types are visible. */
+    private static final Pattern HIDDEN_METHOD =
+            Pattern.compile(".* dev\\.coracle\\.(Raft[\\w$]*\\.request(Observer|Timeout)\\(\\)"
+                    + "|(RaftHostBuilder\\.attachment|Codec\\.ofShape)\\(.*)");
+
     /**
      * A change that can break a program.
      *
@@ -91,6 +96,7 @@ final class DocumentedApi {
                 .flatMap(Stream::of);
         return Stream.concat(inherited, own)
                 .filter(member -> (member.getModifiers() & (Modifier.PUBLIC | Modifier.PROTECTED)) != 0)
+                .filter(member -> !HIDDEN_METHOD.matcher(member.toString()).matches())
                 .filter(member -> !member.isSynthetic() && !(type.isRecord() && member instanceof Constructor))
                 .filter(member ->
                         Page.matches(OWN_TYPE, typesOf(member)).stream().noneMatch(HIDDEN.asMatchPredicate()))

@@ -67,6 +67,8 @@ class ReleasedManualTest {
             Set<Class<?>> types = DocumentedApi.types(loader, classNames, words);
             assertThat(types).extracting(Class::getSimpleName).contains("Raft", "RawNode", "Ready", "StoreMap");
             assertThat(types.stream()
+                            // A type whose simple name is ambiguous is listed with its package.
+                            .filter(type -> !listed.lists(type.getName()))
                             .flatMap(type ->
                                     DocumentedApi.breaks(type, getClass().getClassLoader()).stream()))
                     .as(UNLISTED)
