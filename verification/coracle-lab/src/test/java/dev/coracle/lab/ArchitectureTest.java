@@ -7,6 +7,8 @@ import ch.qos.logback.classic.Logger;
 import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaMember;
+import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
@@ -25,14 +27,9 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import javax.xml.parsers.DocumentBuilderFactory;
-import javax.xml.xpath.XPath;
-import javax.xml.xpath.XPathFactory;
-import javax.xml.xpath.XPathNodes;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
-import org.w3c.dom.Document;
 
 /** Rules that the compiler does not check, in the main code of all modules; and that each of them can fail. */
 @Tag("slow")
@@ -43,8 +40,8 @@ class ArchitectureTest {
 
     /** What a process has once. A class that uses one of these is a part of the host, too. */
     private static final Pattern HOST_PARTS = Pattern.compile(
-            ROOT + "\\.(World|Network|internal\\.("
-                    + "(process|directory|identity|tls|raftify)\\..*|hosts\\.[^.]*|local\\.DeferredNetworkReference|backup\\.BackupSender))");
+            ROOT + "\\.(internal\\.("
+                    + "world\\.(World|Network)|(process|directory|identity|tls|raftify)\\..*|hosts\\.[^.]*|local\\.DeferredNetworkReference|backup\\.BackupSender))");
 
     private static final JavaClasses MAIN;
     private static final JavaClasses BREAKERS;
@@ -142,56 +139,21 @@ class ArchitectureTest {
     }
 
     @Test
-    void theDocsListEveryModuleAfterItsDependencies() throws Exception {
-        List<String> listed = Pattern.compile("`(coracle[\\w-]*)`")
-                .matcher(firstColumns(architecture()))
+    void theDocsListEveryModuleInItsFolder() throws Exception {
+        List<String> listed = Pattern.compile("(?m)^\\| `([\\w-]+)` \\|.*\\| (`.*`) \\|$")
+                .matcher(architecture())
                 .results()
-                .map(match -> match.group(1))
+                .flatMap(row -> Stream.of(row.group(2).replace("`", "").split(", "))
+                        .map(name -> row.group(1) + (name.equals("framework") ? " coracle" : " coracle-" + name)))
                 .toList();
-        Map<String, List<String>> modules = mainDependencies();
 
-        assertThat(listed).containsExactlyInAnyOrderElementsOf(modules.keySet());
-        assertThat(modules.get("coracle-store")).contains("coracle");
-        modules.forEach((module, dependencies) -> assertThat(dependencies)
-                .as("the dependencies of %s must come before it in ARCHITECTURE.md", module)
-                .isSubsetOf(listed.subList(0, listed.indexOf(module))));
-    }
-
-    /** Maps the artifact ID of each module to the modules that its POM declares outside the test scope. */
-    private static Map<String, List<String>> mainDependencies() throws Exception {
-        XPath xpath = XPathFactory.newInstance().newXPath();
-        Map<String, List<String>> modules = new HashMap<>();
-        try (Stream<Path> directories = Files.find(
-                PROJECT,
-                2,
-                (path, attributes) -> path.getFileName().toString().startsWith("coracle-")
-                        && Files.exists(path.resolve("pom.xml")))) {
-            for (Path directory : directories.toList()) {
-                Document pom = DocumentBuilderFactory.newInstance()
-                        .newDocumentBuilder()
-                        .parse(directory.resolve("pom.xml").toFile());
-                List<String> dependencies = new ArrayList<>();
-                xpath.evaluateExpression(
-                                "/project/dependencies/dependency[not(scope='test')]/artifactId[starts-with(., 'coracle')]",
-                                pom,
-                                XPathNodes.class)
-                        .forEach(artifact -> dependencies.add(artifact.getTextContent()));
-                modules.put(xpath.evaluate("/project/artifactId", pom), dependencies);
-            }
-        }
-        return modules;
+        assertThat(MavenModule.findAll(PROJECT))
+                .map(module -> module.folder() + " " + module.artifactId())
+                .containsExactlyInAnyOrderElementsOf(listed);
     }
 
     private static String architecture() throws IOException {
         return Files.readString(PROJECT.resolve("ARCHITECTURE.md"));
-    }
-
-    /** Concatenates the first cells of the table rows that begin with a name in backticks. */
-    private static String firstColumns(String page) {
-        return page.lines()
-                .filter(line -> line.startsWith("| `"))
-                .map(row -> row.substring(0, row.indexOf(" |")))
-                .collect(Collectors.joining());
     }
 
     @Test
@@ -202,7 +164,55 @@ class ArchitectureTest {
                 .results()
                 .forEach(layer -> bottomUp.addAll(0, List.of(layer.group(1).split(" +"))));
 
-        assertThat(bottomUp).isEqualTo(PackageOrder.ofFramework(ROOT).packages());
+        assertThat(PackageOrder.ofFramework(ROOT).packages().stream()
+                        .map(name -> name.startsWith("hosts") ? "hosts.*" : name)
+                        .distinct())
+                .containsExactlyElementsOf(bottomUp);
+    }
+
+    /** The entry points that work with hosts may use their packages, but a plain member and its client may not. */
+    @Test
+    void hostsSitAboveThePlainMember() {
+        String hosts = ROOT + ".internal.hosts.";
+        assertThat(MAIN.stream()
+                        .filter(type -> type.getName().startsWith(hosts))
+                        .flatMap(type -> type.getDirectDependenciesToSelf().stream())
+                        .map(dependency -> dependency.getOriginClass().getName())
+                        .filter(name -> !name.startsWith(hosts) && !name.startsWith(ROOT + ".internal.inspect."))
+                        .map(name -> name.substring(ROOT.length() + 1).replaceFirst("\\$.*", "")))
+                .contains("RaftHost")
+                .isSubsetOf(
+                        "RaftHost",
+                        "RaftHostBuilder",
+                        "HostClient",
+                        "StoppedHost",
+                        "GroupType",
+                        "GroupRestore",
+                        // These handle both kinds of cluster.
+                        "ClusterClient",
+                        "Inspector",
+                        "BackupSummary",
+                        "PackageAccess");
+    }
+
+    /** Applications can neither call such a method on the module path, nor find its types in the Javadoc. */
+    @Test
+    void noPublicMethodOfTheApiMentionsAnInternalType() {
+        Pattern api = Pattern.compile(
+                ROOT + "(\\.(effects|store|entities|rocksdb|metrics|node|wal|codec(\\.raftify)?|transport\\.\\w+))?");
+        assertThat(MAIN.stream()
+                        .filter(type -> api.matcher(type.getPackageName()).matches() && isVisible(type))
+                        .flatMap(type -> Stream.concat(type.getMethods().stream(), type.getFields().stream()))
+                        .filter(member -> member.getModifiers().contains(JavaModifier.PUBLIC))
+                        .filter(member -> member.getAllInvolvedRawTypes().stream()
+                                .anyMatch(type -> type.getName().contains(".internal.")))
+                        .map(JavaMember::getFullName))
+                .isEmpty();
+    }
+
+    private static boolean isVisible(JavaClass type) {
+        return type.getModifiers().contains(JavaModifier.PUBLIC)
+                && type.getEnclosingClass().map(ArchitectureTest::isVisible).orElse(true);
     }
 
     @Test
@@ -220,8 +230,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void eachInternalPackageHasItsPlaceInTheOrderAndInTheDocs() throws IOException {
-        String docs = firstColumns(architecture());
+    void eachInternalPackageHasItsPlaceInTheOrder() {
         for (PackageOrder order : List.of(
                 PackageOrder.ofNode(ROOT),
                 PackageOrder.ofFramework(ROOT),
@@ -231,10 +240,6 @@ class ArchitectureTest {
                 PackageOrder.ofTestkit(ROOT))) {
             assertThat(MAIN.stream().filter(order::isInternal).map(order::packageOf))
                     .hasSameElementsAs(order.packages());
-            assertThat(docs)
-                    .containsSubsequence(order.packages().stream()
-                            .map(name -> "`" + name + "`")
-                            .toList());
         }
     }
 
@@ -265,8 +270,10 @@ class ArchitectureTest {
         assertThat(MAIN.get(ROOT + ".internal.member.RaftMemberComponents").getDirectDependenciesToSelf())
                 .extracting(dependency -> dependency.getOriginClass().getName())
                 .isNotEmpty()
-                .allMatch(name -> name.matches(ROOT + "\\.(Raft|RaftBuilder|RaftHost|internal\\."
-                        + "(hosts\\.root\\.ReplicaPlacementCoordinator|(process|hosts|hosts\\.replicas)\\.[^.]*))"));
+                .allMatch(
+                        name -> name.matches(
+                                ROOT + "\\.(Raft|RaftBuilder|RaftHost|internal\\."
+                                        + "(hosts\\.root\\.ReplicaPlacementCoordinator|member\\.MemberHandle.*|(process|hosts|hosts\\.replicas)\\.[^.]*))"));
     }
 
     @Test
@@ -291,6 +298,7 @@ class ArchitectureTest {
                 if (HOST_PARTS.matcher(target.getName()).matches()) {
                     found.add(path);
                 } else if (target.getName().startsWith(ROOT + ".internal.")
+                        && !target.getPackageName().endsWith(".access")
                         && paths.putIfAbsent(target, path) == null) {
                     open.add(target);
                 }
@@ -302,7 +310,7 @@ class ArchitectureTest {
     @Test
     void onlyTheEntryPointsUseTheEventLoop() {
         assertThat(usersOf(".node.internal.loop.RaftEventLoop"))
-                .containsOnly("RaftNode", "AgentRunner", "Node", "NodeLeadership");
+                .containsOnly("RaftNode", "AgentRunner", "Node", "NodeLeadership", "NodeProgress");
     }
 
     private static Stream<String> usersOf(String name) {

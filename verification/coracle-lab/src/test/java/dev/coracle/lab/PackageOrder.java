@@ -17,6 +17,9 @@ import java.util.List;
  * @param friends the other packages or classes that may use the internal ones, such as those of modules to which they are exported
  */
 record PackageOrder(String api, List<String> entryPoints, List<String> packages, List<String> friends) {
+    /** The packages through which other modules use a module. They come last, and may also use its entry points. */
+    private static final List<String> OUTERMOST = List.of("access", "endpoint");
+
     PackageOrder(String api, List<String> entryPoints, List<String> packages) {
         this(api, entryPoints, packages, List.of());
     }
@@ -107,8 +110,12 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                         "access"),
                 List.of(
                         root + ".effects",
-                        root + ".entities.internal",
-                        root + ".store.internal.facade",
+                        root + ".entities",
+                        root + ".store",
+                        root + ".junit",
+                        root + ".spring",
+                        root + ".testkit",
+                        root + ".scenarios",
                         root + ".etcd",
                         root + ".metrics.EntityReadMeters",
                         // The status page builds its data with JsonFields.
@@ -139,7 +146,7 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                         "raftify",
                         "server",
                         "endpoint"),
-                List.of(root + ".etcd", root + ".testkit", root + ".scenarios"));
+                List.of(root + ".internal", root + ".etcd", root + ".testkit", root + ".scenarios"));
     }
 
     static PackageOrder ofEtcd(String root) {
@@ -154,7 +161,7 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                 root + ".store",
                 List.of("Store$Builder"),
                 List.of("model", "wire", "client", "member", "lock", "facade", "access"),
-                List.of(root + ".testkit", root + ".scenarios", root + ".etcd", root + ".junit"));
+                List.of(root + ".testkit", root + ".scenarios", root + ".etcd", root + ".junit", root + ".cli"));
     }
 
     static PackageOrder ofEntities(String root) {
@@ -205,7 +212,9 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                     || origin.getPackageName().equals(api)
                     || friends.stream().anyMatch(origin.getName()::startsWith);
         }
-        return isInternal(target) ? position(target) <= position(origin) : !isEntryPoint(target);
+        return isInternal(target)
+                ? position(target) <= position(origin)
+                : !isEntryPoint(target) || OUTERMOST.contains(packageOf(origin));
     }
 
     boolean isInternal(JavaClass type) {

@@ -137,6 +137,8 @@ record Rules(String root) {
                 root + ".internal.future.RequestPromise",
                 root + ".internal.world.CallbackThreadPool",
                 root + ".internal.application.StateMachineInitialStateRegistry",
+                // Only unit tests use its default timer. A member supplies its own.
+                root + ".internal.extension.DecidingStateMachine$Environment",
                 // Only TestEntities draws IDs from this class. A simulated member supplies its own environment.
                 root + ".entities.internal.services.UnitTestShardEnvironment",
                 root + ".testkit.internal.base.Coroutine");
@@ -320,13 +322,13 @@ record Rules(String root) {
                     "framework",
                     "rocksdb"));
 
-    /** A module uses only modules below it; nobody uses the command line. */
+    /** A module uses only modules below it; only the lab uses the command line. */
     ArchRule modulesUseOnlyThoseBelow() {
         LayeredArchitecture architecture = layeredArchitecture()
                 .consideringOnlyDependenciesInAnyPackage(root, root + "..")
                 .withOptionalLayers(true)
                 .layer("cli")
-                .definedBy(root + ".cli..")
+                .definedBy(root + ".cli..", root + ".lab..")
                 .whereLayer("cli")
                 .mayNotBeAccessedByAnyLayer();
         for (Module module : MODULES) {

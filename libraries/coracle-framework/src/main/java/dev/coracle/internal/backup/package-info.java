@@ -1,9 +1,4 @@
-/**
- * On-demand snapshots, the backup formats, and the sending and restoring of backups.
- *
- * <p>May use the API's values and interfaces, and the internal packages up to {@code membership} in the order of
- * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.
- */
+/** On-demand snapshots, the backups of one group, and their schedule, restoration and rehearsal. */
 @NullMarked
 package dev.coracle.internal.backup;
 

@@ -1,13 +1,10 @@
 /**
  * The implementation of clients outside the cluster: binding to one cluster, searching for leaders, and operator
- * requests such as backup and restore.
+ * requests.
  *
  * <p>This package holds what is specific to a process that is not a member. It builds on four packages that members use
  * too: {@code rpc} makes single calls, {@code request} adds deadlines and retries, {@code command} defines commands and
  * queries, and {@code route} sends each attempt to the leader.
- *
- * <p>May use the API's values and interfaces, and the internal packages up to {@code verify} in the order of
- * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.
  */
 @NullMarked
 package dev.coracle.internal.client;

@@ -4,9 +4,6 @@
  * <p>This package defines what is sent and what the leader does with it, for members and clients alike. The related
  * packages do the rest: {@code request} retries a task until its deadline, {@code route} sends each attempt to a remote
  * leader, {@code rpc} makes a single call, and {@code client} assembles these parts into a client outside the cluster.
- *
- * <p>May use the API's values and interfaces, and the internal packages up to {@code version} in the order of
- * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.
  */
 @NullMarked
 package dev.coracle.internal.command;

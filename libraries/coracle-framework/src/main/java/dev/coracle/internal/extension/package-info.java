@@ -1,4 +1,6 @@
-/** The optional interfaces of state machines in Coracle's own modules, such as the store and entities. */
+/**
+ * The optional interfaces of the state machines and codecs in Coracle's own modules, such as the store and entities.
+ */
 @NullMarked
 package dev.coracle.internal.extension;
 

@@ -1,9 +1,4 @@
-/**
- * The implementation of {@code Codec.records}.
- *
- * <p>May use the API's values and interfaces, and the internal packages up to {@code bytes} in the order of
- * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.
- */
+/** The implementation of {@code Codec.records}. */
 @NullMarked
 package dev.coracle.internal.records;
 

@@ -5,9 +5,6 @@
  * <p>This package decides when to retry, whatever the operation is. The related packages do the rest: {@code rpc} makes
  * a single call without retries, {@code command} defines the application's commands and queries as tasks, {@code route}
  * locates and monitors a remote leader, and {@code client} assembles these parts into a client outside the cluster.
- *
- * <p>May use the API's values and interfaces, and the internal packages up to {@code local} in the order of
- * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.
  */
 @NullMarked
 package dev.coracle.internal.request;

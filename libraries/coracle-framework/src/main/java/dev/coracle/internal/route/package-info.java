@@ -7,8 +7,18 @@
  * backoff between attempts, {@code command} defines what is sent, and {@code client} adds the leader search for a
  * client outside the cluster.
  *
- * <p>May use the API's values and interfaces, and the internal packages up to {@code command} in the order of
- * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.
+ * <p>These classes share the work:
+ *
+ * <ul>
+ *   <li>A {@code LeaderLocator} finds a group's leader by searching a cluster, asking the hosts, reading its own host's
+ *       catalogue or asking its own node. {@code StaleReadLocator} chooses the member for a client's stale queries.
+ *   <li>{@code RemoteRequestRouter} and {@code InFlightCall} send each attempt, with the request's whole remaining time
+ *       as the timeout.
+ *   <li>{@code MonitoredPeer} monitors one process for all its groups. It tracks pending attempts, sends pings, and
+ *       detects an unresponsive process.
+ *   <li>{@code UnansweredCallPolicy} decides what happens to an attempt without a response. Its test has the rules as a
+ *       table.
+ * </ul>
  */
 @NullMarked
 package dev.coracle.internal.route;

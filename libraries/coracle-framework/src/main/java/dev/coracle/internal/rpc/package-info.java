@@ -6,9 +6,6 @@
  * {@code request} adds deadlines and retries for operations on the leader, {@code command} defines the application's
  * operations, {@code route} locates and monitors a remote leader, and {@code client} assembles a client outside the
  * cluster.
- *
- * <p>May use the API's values and interfaces, and the internal packages up to {@code directory} in the order of
- * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.
  */
 @NullMarked
 package dev.coracle.internal.rpc;

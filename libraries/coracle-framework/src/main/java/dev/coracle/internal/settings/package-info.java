@@ -1,9 +1,4 @@
-/**
- * A member's settings and their validation.
- *
- * <p>May use the API's values and interfaces, and the internal packages up to {@code world} in the order of
- * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.
- */
+/** A member's settings and their validation. */
 @NullMarked
 package dev.coracle.internal.settings;
 

@@ -1,9 +1,4 @@
-/**
- * The versions of the members, and the version that the cluster requires.
- *
- * <p>May use the API's values and interfaces, and the internal packages up to {@code request} in the order of
- * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.
- */
+/** The versions of the members, and the version that the cluster requires. */
 @NullMarked
 package dev.coracle.internal.version;
 

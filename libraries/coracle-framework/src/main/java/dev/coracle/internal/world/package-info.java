@@ -1,8 +1,6 @@
 /**
- * The production clock, threads and network that {@code World.real} provides.
- *
- * <p>May use the API's values and interfaces, and the internal packages up to {@code records} in the order of
- * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.
+ * A member's runtime environment, {@code World}, with the production clock, threads and network. The simulation
+ * supplies its own.
  */
 @NullMarked
 package dev.coracle.internal.world;

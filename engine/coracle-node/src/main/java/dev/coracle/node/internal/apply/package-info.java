@@ -1,9 +1,4 @@
-/**
- * Applies committed entries to the state machine, and serves reads from it.
- *
- * <p>This package is internal and may change in any release. It may depend on the public value types and interfaces,
- * and on the internal packages that {@code ARCHITECTURE.md} lists before it.
- */
+/** Applies committed entries to the state machine, and serves reads from it. */
 @NullMarked
 package dev.coracle.node.internal.apply;
 

@@ -1,9 +1,4 @@
-/**
- * Monitoring whether this node and its peers can serve requests.
- *
- * <p>This package is internal and may change in any release. It may depend on the public value types and interfaces,
- * and on the internal packages that {@code ARCHITECTURE.md} lists before it.
- */
+/** Monitoring whether this node and its peers can serve requests. */
 @NullMarked
 package dev.coracle.node.internal.health;
 

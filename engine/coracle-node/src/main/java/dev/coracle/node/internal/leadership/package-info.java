@@ -1,9 +1,4 @@
-/**
- * Decides when a node seeks leadership, and when it gives leadership up.
- *
- * <p>This package is internal and may change in any release. It may depend on the public value types and interfaces,
- * and on the internal packages that {@code ARCHITECTURE.md} lists before it.
- */
+/** Decides when a node seeks leadership, and when it gives leadership up. */
 @NullMarked
 package dev.coracle.node.internal.leadership;
 

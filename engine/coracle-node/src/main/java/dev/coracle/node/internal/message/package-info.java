@@ -1,9 +1,4 @@
-/**
- * The queues of incoming and outgoing messages.
- *
- * <p>This package is internal and may change in any release. It may depend on the public value types and interfaces,
- * and on the internal packages that {@code ARCHITECTURE.md} lists before it.
- */
+/** The queues of incoming and outgoing messages. */
 @NullMarked
 package dev.coracle.node.internal.message;
 

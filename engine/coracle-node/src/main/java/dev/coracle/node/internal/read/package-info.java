@@ -1,9 +1,4 @@
-/**
- * Linearizable reads and leader leases.
- *
- * <p>This package is internal and may change in any release. It may depend on the public value types and interfaces,
- * and on the internal packages that {@code ARCHITECTURE.md} lists before it.
- */
+/** Linearizable reads and leader leases. */
 @NullMarked
 package dev.coracle.node.internal.read;
 

@@ -1,9 +1,4 @@
-/**
- * Callers' requests, their queue and their deadlines.
- *
- * <p>This package is internal and may change in any release. It may depend on the public value types and interfaces,
- * and on the internal packages that {@code ARCHITECTURE.md} lists before it.
- */
+/** Callers' requests, their queue and their deadlines. */
 @NullMarked
 package dev.coracle.node.internal.request;
 

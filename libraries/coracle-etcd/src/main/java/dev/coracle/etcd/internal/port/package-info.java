@@ -1,4 +1,4 @@
-/** The listening sockets and their threads. */
+/** The listening sockets, their threads, and protocol detection. */
 @NullMarked
 package dev.coracle.etcd.internal.port;
 

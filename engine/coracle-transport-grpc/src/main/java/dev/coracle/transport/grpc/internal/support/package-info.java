@@ -1,10 +1,4 @@
-/**
- * Timers, thread pools, backoff, rate limiting and log names.
- *
- * <p>It uses no other package of the transport.
- *
- * <p>This package is internal and not covered by the API's compatibility promise.
- */
+/** Timers, thread pools, backoff, rate limiting and log names. */
 @NullMarked
 package dev.coracle.transport.grpc.internal.support;
 
