@@ -275,6 +275,14 @@ class InPlaceStateMachineTest {
             }
             assertThat(machines.stream().flatMap(machine -> machine.calls.stream()))
                     .containsExactly("open", "apply");
+            if (run == 1) {
+                // The second start would not resume if it read the snapshot.
+                Path replica = machines.get(machines.size() - 1)
+                        .file
+                        .resolve("../../..")
+                        .normalize();
+                damage(newestIn(replica.resolve("snap").toString()));
+            }
         }
     }
 

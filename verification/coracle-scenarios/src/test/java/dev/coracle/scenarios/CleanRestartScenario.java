@@ -37,6 +37,7 @@ public final class CleanRestartScenario {
                 Codec.int64(),
                 settings -> settings.snapshotEntries(20).catchUpEntries(2));
         machines = TestkitAccess.internals(cluster).keepFilesInPlace(random.split());
+        machines.failCloses();
     }
 
     /**

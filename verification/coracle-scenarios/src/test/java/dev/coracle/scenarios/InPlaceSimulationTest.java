@@ -4,11 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Codec;
 import dev.coracle.InPlaceStateMachine;
+import dev.coracle.internal.base.MemberLogger;
+import dev.coracle.internal.checkpoint.InPlaceStateMachineLifecycle;
+import dev.coracle.node.Disk;
+import dev.coracle.sim.SimDisk;
 import dev.coracle.testkit.SimulatedCluster;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -61,6 +66,21 @@ class InPlaceSimulationTest {
                 cluster.crash(host);
             }
         }
+    }
+
+    @Test
+    void theSnapshotsOfANewReplicaSurviveAPowerCut() throws Exception {
+        SimDisk disk = new SimDisk();
+        Disk files = disk.process();
+        Path replica = Path.of("/data/groups/1");
+        files.createDurably(replica.getParent());
+        OwnSum machine = new OwnSum();
+        new InPlaceStateMachineLifecycle(machine, machine, files, replica, List::of, new MemberLogger("")).beginEmpty();
+        files.createDurably(replica.resolve("snap"));
+
+        disk.crashKeeping(change -> false);
+
+        assertThat(disk.process().exists(replica.resolve("snap"))).isTrue();
     }
 
     @Test

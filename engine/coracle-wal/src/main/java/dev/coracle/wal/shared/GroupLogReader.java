@@ -4,11 +4,13 @@ import dev.coracle.node.LogStore;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryId;
 import dev.coracle.raft.SnapshotMetadata;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,8 +55,10 @@ final class GroupLogReader {
     /**
      * Recovers a group's log. If the group was marked as failed after a storage error, this method reads all its
      * entries again, and clears the failure if that succeeds.
+     *
+     * @param trusted a snapshot that need only exist, or null
      */
-    LogStore.Recovered recover(GroupLog group) throws GroupStorageException {
+    LogStore.Recovered recover(GroupLog group, @Nullable EntryId trusted) throws GroupStorageException {
         GroupLogSnapshot image = group.copy();
         GroupLogEntries chain = image.chain();
         if (image.state().isEmpty() && chain.lastIndex() == 0) {
@@ -64,7 +68,7 @@ final class GroupLogReader {
             verify(group.key(), chain);
             group.setFailure(null);
         }
-        SnapshotMetadata snapshot = newestSnapshot(image);
+        SnapshotMetadata snapshot = newestSnapshot(image, trusted);
         return new LogStore.Recovered(
                 image.state(), snapshot, chain.terms().listBehind(snapshot.id()), chain.lastIndex());
     }
@@ -73,7 +77,7 @@ final class GroupLogReader {
     SnapshotMetadata verify(GroupLog group) throws GroupStorageException {
         GroupLogSnapshot image = group.copy();
         verify(group.key(), image.chain());
-        return newestSnapshot(image);
+        return newestSnapshot(image, null);
     }
 
     private void verify(long key, GroupLogEntries chain) throws GroupStorageException {
@@ -90,16 +94,18 @@ final class GroupLogReader {
      * Returns the newest committed snapshot that can be opened. Skipping a damaged snapshot is safe, because the log
      * still has the entries that follow the older snapshots.
      */
-    private SnapshotMetadata newestSnapshot(GroupLogSnapshot image) throws GroupStorageException {
+    private SnapshotMetadata newestSnapshot(GroupLogSnapshot image, @Nullable EntryId trusted)
+            throws GroupStorageException {
         Exception problem = null;
         for (int i = image.snapshots().size() - 1; i >= 0; i--) {
             SnapshotMetadata snapshot = image.snapshots().get(i);
             if (snapshot.index() <= image.state().commit()) {
                 try {
-                    snapshots
-                            .apply(image.key())
-                            .open(ReplicaLogView.GROUP, snapshot.id())
-                            .close();
+                    SnapshotStore store = snapshots.apply(image.key());
+                    if (!snapshot.id().equals(trusted)
+                            || !store.list(ReplicaLogView.GROUP).contains(trusted)) {
+                        store.open(ReplicaLogView.GROUP, snapshot.id()).close();
+                    }
                     return snapshot;
                 } catch (StorageException | IOException e) {
                     // Omit the exception's advice to restore the file, which applies only if there is no fallback.

@@ -103,9 +103,18 @@ public final class HostStorage implements AutoCloseable {
      * @throws StorageException if the shared log cannot be opened, or has failed
      */
     public LogStore openLog(long key) throws StorageException {
+        return openLog(key, null);
+    }
+
+    /**
+     * Opens a replica's log like {@link #openLog(long)}.
+     *
+     * @param trusted a snapshot that the replica will not restore, and that is therefore not verified; or null
+     */
+    public LogStore openLog(long key, @Nullable EntryId trusted) throws StorageException {
         SharedLogStore shared = log();
         closeView(key);
-        LogStore.Recovered recovered = shared.recoverGroup(key);
+        LogStore.Recovered recovered = shared.recoverGroup(key, trusted);
         new ReplicaSnapshotStore(disk, layout.snapshots(key)).deleteTemporaries();
         Agent housekeeping = key == ROOT ? shared.housekeeping() : Agent.idle("housekeeping");
         ReplicaLogView view = new ReplicaLogView(shared, key, recovered, housekeeping);

@@ -128,7 +128,7 @@ public final class ReadOnlySharedLog {
     public ReadOnlyGroupLog log(long key) throws GroupStorageException {
         GroupLog group = groups.getOrDefault(key, new GroupLog(key, 0));
         files.reconcile(group, Disk.Mode.READ);
-        LogStore.Recovered found = reader.recover(group);
+        LogStore.Recovered found = reader.recover(group, null);
         List<EntryId> terms = group.terms();
         long first = terms.get(0).index() + 1;
         return new ReadOnlyGroupLog(

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the logs of many Raft groups in one write-ahead log, the journal, so that a single sync serves all of them.
@@ -128,6 +129,11 @@ public final class SharedLogStore implements LogStore {
      * @throws StorageException if the journal fails
      */
     public Recovered recoverGroup(long group) throws StorageException {
+        return recoverGroup(group, null);
+    }
+
+    /** Recovers a group's log like {@link #recoverGroup(long)}, without reading the snapshot {@code trusted}. */
+    Recovered recoverGroup(long group, @Nullable EntryId trusted) throws StorageException {
         GroupLog log;
         synchronized (this) {
             requireUsable();
@@ -143,7 +149,7 @@ public final class SharedLogStore implements LogStore {
             // Sync first, because a replica assumes that everything it recovers is durable.
             syncAll();
         }
-        return reader.recover(log);
+        return reader.recover(log, trusted);
     }
 
     /**

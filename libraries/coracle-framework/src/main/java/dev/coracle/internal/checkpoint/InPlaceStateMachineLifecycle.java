@@ -143,6 +143,9 @@ public final class InPlaceStateMachineLifecycle implements StateMachineSnapshott
     @Override
     public void beginEmpty() throws StorageException {
         handle.prepare(files.root(), () -> {
+            // A replica's directory may be new, and those who later store durable files in it assume that it is
+            // durable.
+            disk.createDurably(dataDirectory);
             Path root = StateMachineWorkingDirectory.claim(disk, dataDirectory);
             marker.delete();
             Directories.deleteContents(disk, root);

@@ -259,8 +259,12 @@ public final class StateMachineApplier extends ApplicationCodeWorker {
     }
 
     private void pin(StateMachineTask.Pin pin) {
-        SnapshotMetadata metadata = new SnapshotMetadata(appliedIndex, appliedTerm, configuration);
+        SnapshotMetadata metadata = applied();
         pin.pinned = new CapturedSnapshotState(metadata, stateMachine.snapshot(metadata));
+    }
+
+    private SnapshotMetadata applied() {
+        return new SnapshotMetadata(appliedIndex, appliedTerm, configuration);
     }
 
     @Override
@@ -270,7 +274,7 @@ public final class StateMachineApplier extends ApplicationCodeWorker {
             stateMachine.end();
             // A call that has thrown was never left. The lifecycle does not record a failure that follows the close.
             if (appliedIndex > 0 && lifecycle.failure() == null && !activity.isInCall()) {
-                closedAt = new SnapshotMetadata(appliedIndex, appliedTerm, configuration);
+                closedAt = applied();
             }
         }
         return 0;

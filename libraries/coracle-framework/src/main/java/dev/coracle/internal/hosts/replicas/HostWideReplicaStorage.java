@@ -21,6 +21,7 @@ import dev.coracle.internal.local.MemberStores;
 import dev.coracle.internal.records.WriterSchema;
 import dev.coracle.internal.state.SkippedEntryMarkerFiles;
 import dev.coracle.node.Disk;
+import dev.coracle.node.KeptState;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
@@ -97,21 +98,26 @@ public final class HostWideReplicaStorage {
             DiskStateMachineLifecycle.MemberServices member)
             throws StorageException {
         long key = replica.key();
-        MemberStores.LogOpener log = () -> {
-            if (seed != null && seed.term() > 0 && storage.lastTerm(key) <= seed.term()) {
-                recover(replica, seed);
-            }
-            return storage.openLog(key);
-        };
         if (applied instanceof InPlaceStateMachine<?, ?> inPlace) {
             InPlaceStateMachineLifecycle lifecycle = new InPlaceStateMachineLifecycle(
                     inPlace, machine, disk, storage.directoryOf(key), directory::startIds, member.log());
-            return MemberStores.ofStreams(storage.snapshots(key), lifecycle, log);
+            return MemberStores.ofStreams(
+                    storage.snapshots(key), lifecycle, () -> openLog(replica, seed, lifecycle.kept()));
         }
+        MemberStores.LogOpener log = () -> openLog(replica, seed, null);
         return applied instanceof DiskStateMachine<?, ?> onDisk
                 ? MemberStores.ofCheckpoints(
                         onDisk, disk, storage.directoryOf(key), storage.snapshotFiles(key), log, member)
                 : MemberStores.ofStreams(storage.snapshots(key), machine, log);
+    }
+
+    private LogStore openLog(ReplicaMetadata replica, @Nullable RestoreSourceReplica seed, @Nullable KeptState kept)
+            throws StorageException {
+        if (seed != null && seed.term() > 0 && storage.lastTerm(replica.key()) <= seed.term()) {
+            recover(replica, seed);
+        }
+        return storage.openLog(
+                replica.key(), kept == null ? null : kept.snapshot().id());
     }
 
     /**

@@ -31,6 +31,7 @@ public final class SimulatedInPlaceStateMachine<C, R extends @Nullable Object> i
         private final BiConsumer<Invariant, String> violations;
         private final Set<ByteBuffer> saved = new HashSet<>();
         private long reused;
+        private boolean failsCloses;
 
         public Factory(SplittableRandom random, BiConsumer<Invariant, String> violations) {
             this.random = random;
@@ -41,6 +42,11 @@ public final class SimulatedInPlaceStateMachine<C, R extends @Nullable Object> i
         public <C, R extends @Nullable Object> StateMachine<C, R> wrap(
                 SimProcess process, StateMachineChecker<C, R>.CheckedMachine machine) {
             return random.nextInt(8) == 0 ? machine : new SimulatedInPlaceStateMachine<>(machine, this, process);
+        }
+
+        /** Makes a tenth of the calls of {@code close} fail, which stops a member that installs a snapshot. */
+        public void failCloses() {
+            failsCloses = true;
         }
 
         /** Returns the number of starts that have reused their files. */
@@ -121,8 +127,7 @@ public final class SimulatedInPlaceStateMachine<C, R extends @Nullable Object> i
         requireOpen("close");
         Path path = file;
         file = null;
-        if (factory.random.nextInt(10) == 0) {
-            // Before the leader's snapshot, this stops the member as a failed disk would.
+        if (factory.failsCloses && factory.random.nextInt(10) == 0) {
             throw new IOException("a simulated failure of close");
         }
         if (path != null) {
