@@ -4,6 +4,7 @@ import dev.coracle.effects.Once;
 import dev.coracle.testkit.internal.check.CallDeadlineChecker;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -20,7 +21,8 @@ final class PublicCalls {
                         .filter(method -> method.getDeclaringClass() != Object.class)
                         .filter(method -> !Modifier.isStatic(method.getModifiers()) && !method.isBridge())
                         .map(method -> type.getSimpleName() + "." + method.getName() + "/" + method.getParameterCount()
-                                + (isShortKeyed(method) ? " with a key" : "")))
+                                + (isShortKeyed(method) ? " with a key" : "")
+                                + (List.of(method.getParameterTypes()).contains(Path.class) ? " to a file" : "")))
                 .toList();
     }
 

@@ -39,8 +39,8 @@ class SimulationTest {
     private static final Map<String, List<String>> REASONS = Map.of(
             "the simulation of effects makes it",
             EffectsSimulationTest.CALLS,
-            "the simulations of entities make it",
-            List.of("RaftClient.call/4"),
+            "only passes a file to the method that takes a stream",
+            List.of("ClusterClient.backup/1 to a file"),
             "only adds the default timeout",
             List.of(
                     "Raft.propose/2 with a key",
