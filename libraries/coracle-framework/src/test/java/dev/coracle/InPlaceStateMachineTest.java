@@ -180,6 +180,14 @@ class InPlaceStateMachineTest {
     }
 
     @Test
+    void aMemberThatHasLostItsSnapshotReplaysIntoAnEmptyDirectory() throws Exception {
+        addAndClose(new PlainSum(), 10);
+        assertThat(restartWith(10)).contains("restore");
+        Files.delete(newestIn("snap"));
+        assertThat(restartWith(10)).containsExactly("open", "apply");
+    }
+
+    @Test
     void aDamagedMarkerIsIgnored() throws Exception {
         addAndClose(new Sum(), 10);
         damage(newestIn("state/clean-stop"));
