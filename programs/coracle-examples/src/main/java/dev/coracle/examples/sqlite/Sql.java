@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.sqlite.SQLiteConnection;
 import org.sqlite.SQLiteUpdateListener;
 import org.sqlite.core.DB;
@@ -47,7 +48,7 @@ public final class Sql {
     }
 
     /** One SQL statement, with a value for each {@code ?}. A {@code SELECT} is sent as a query. */
-    public record Statement(String text, List<String> values) implements Request {
+    public record Statement(String text, List<Value> values) implements Request {
         PreparedStatement prepare(Connection connection) throws SQLException {
             PreparedStatement prepared = connection.prepareStatement(text);
             if (prepared.getParameterMetaData().getParameterCount() != values.size()) {
@@ -55,10 +56,25 @@ public final class Sql {
                 throw new SQLException("a statement needs one value for each parameter", null, SQLITE_ERROR);
             }
             for (int i = 0; i < values.size(); i++) {
-                prepared.setString(i + 1, values.get(i));
+                prepared.setObject(i + 1, values.get(i).value());
             }
             return prepared;
         }
+    }
+
+    /** A parameter's value. It keeps its type, because SQLite regards every number as less than any text. */
+    public sealed interface Value {
+        /** Returns the object to bind. */
+        Object value();
+
+        /** A value of type {@code TEXT}. */
+        record Text(String value) implements Value {}
+
+        /** A value of type {@code INTEGER}. */
+        record Whole(Long value) implements Value {}
+
+        /** A value of type {@code REAL}. */
+        record Real(Double value) implements Value {}
     }
 
     /** The number of rows that a command has changed, or the rows of a query. SQL's {@code NULL} is an empty value. */
@@ -74,17 +90,34 @@ public final class Sql {
     private static final Pattern WRITE = Pattern.compile("(?i)\\s*(insert|update|delete|replace|create|drop|alter)\\b");
     private static final Pattern READ = Pattern.compile("(?i)\\s*(select|with)\\b");
 
-    /** Matches SQL that depends on the member or ends the transaction, and the syntax that could hide such SQL. */
+    /**
+     * Matches SQL that depends on the member, ends the transaction, or can fail with the error of a broken disk, and the
+     * syntax that could hide such SQL.
+     */
     private static final Pattern FORBIDDEN = Pattern.compile("(?i);|--|/\\*|\\x00"
             + "|\\b(current_(date|time|timestamp)|temp|temporary|rollback|dbstat|(pragma|sqlite)_\\w+)\\b"
+            + "|\\b(autoincrement|virtual\\W+table)\\b"
             + "|\\b(random|randomblob|date|time|datetime|julianday|unixepoch|strftime|timediff"
             + "|changes|total_changes|last_insert_rowid|fts3_tokenizer|fts5_source_id)[^\\w(),]*\\(");
 
     private Sql() {}
 
-    /** Returns a statement with a value for each {@code ?}. */
-    public static Statement of(String text, String... values) {
-        return new Statement(text, List.of(values));
+    /** Returns a statement with a {@code String}, {@code int}, {@code long} or {@code double} for each {@code ?}. */
+    public static Statement of(String text, Object... values) {
+        return new Statement(text, Stream.of(values).map(Sql::valueOf).toList());
+    }
+
+    private static Value valueOf(Object value) {
+        if (value instanceof String text) {
+            return new Value.Text(text);
+        }
+        if (value instanceof Integer || value instanceof Long) {
+            return new Value.Whole(((Number) value).longValue());
+        }
+        if (value instanceof Double real) {
+            return new Value.Real(real);
+        }
+        throw new IllegalArgumentException("a value must be a String, an int, a long or a double: " + value);
     }
 
     /** Returns a command that runs all the statements or none. */

@@ -43,8 +43,8 @@ class SqliteStateMachineTest {
         database.close();
     }
 
-    private long execute(String text, String... values) {
-        Sql.Request command = Sql.transaction(Sql.of(text, values));
+    private long execute(String text, Object... values) {
+        Sql.Request command = Sql.REQUESTS.decode(Sql.REQUESTS.encode(Sql.transaction(Sql.of(text, values))));
         Sql.checkCommand(command);
         return database.apply(command).changed();
     }
@@ -112,6 +112,17 @@ class SqliteStateMachineTest {
     }
 
     @Test
+    void aParameterKeepsItsType() {
+        String limited = "UPDATE t SET name = 'b' WHERE id + ? <= ?";
+        assertThat(execute(limited, 900, 500L)).isZero();
+        assertThat(execute(limited, 1, 1.5)).isZero();
+        assertThat(execute(limited, 1, 2)).isEqualTo(1);
+        execute("UPDATE t SET name = ?", "007");
+        assertThat(names(database)).isEqualTo("007");
+        assertThatThrownBy(() -> Sql.of(limited, 1, Duration.ZERO)).isInstanceOf(IllegalArgumentException.class);
+    }
+
+    @Test
     void nullSurvivesTheCodec() {
         Sql.Result result = query(database, "SELECT NULL, 1").join();
         assertThat(Sql.RESULTS.decode(Sql.RESULTS.encode(result)).rows().get(0))
@@ -157,6 +168,19 @@ class SqliteStateMachineTest {
     void sqlThatDependsOnTheMemberIsKeptOutOfTheLog(String text) {
         assertThatThrownBy(() -> Sql.checkCommand(Sql.transaction(Sql.of(text))))
                 .isInstanceOf(CommandRefusedException.class);
+    }
+
+    /** A stale full-text index reports SQLITE_CORRUPT, and exhausted keys report SQLITE_FULL, on every member. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "CREATE VIRTUAL TABLE words USING fts5(name, content = 't')",
+                "create virtual\ntable words using fts4(name)",
+                "CREATE TABLE u(id INTEGER PRIMARY KEY AUTOINCREMENT)"
+            })
+    void tablesWhoseErrorsWouldStopAllMembersAreRefused(String text) {
+        assertThatThrownBy(() -> execute(text)).hasMessageContaining("must not contain");
+        execute("CREATE TABLE u(x, twice AS (2 * x) VIRTUAL)");
     }
 
     @ParameterizedTest
