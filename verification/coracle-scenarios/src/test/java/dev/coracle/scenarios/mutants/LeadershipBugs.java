@@ -55,8 +55,8 @@ final class LeadershipBugs {
                     "the target of a transfer does not learn that an operator chose it",
                     "TRANSFER_HOLDS",
                     "internal/membership/TransferLeadershipTask.java",
-                    "address == null ||",
-                    "address != null ||"),
+                    "address == null",
+                    "address != null"),
             new Mutant(
                     "a flapping member gets the leadership back as quickly as ever",
                     "FLAPPING_IS_DAMPED",
