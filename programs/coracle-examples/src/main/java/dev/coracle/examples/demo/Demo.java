@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -66,6 +67,7 @@ public final class Demo implements Callable<Integer> {
     private final List<MemstoreProcess> members = new CopyOnWriteArrayList<>();
 
     private final List<Row> table = new ArrayList<>();
+    private @Nullable MemstoreProcess restarted;
 
     @Option(
             names = "--data-dir",
@@ -174,12 +176,7 @@ public final class Demo implements Callable<Integer> {
         print("Starting three members in " + folder);
         startMembers(folder);
         Duration startup = since(begin);
-        MemstoreProcess leader = leader(members);
-        for (MemstoreProcess member : members) {
-            print(
-                    "  member %d   raft %s   web %s%s",
-                    member.number(), member.raftAddress(), member.url(), member == leader ? "   leads" : "");
-        }
+        printMembers(leader(members));
 
         try (ConcurrentWriteWorkload writers = new ConcurrentWriteWorkload(web, members, KEYS)) {
             table.addAll(writeAndKill(writers));
@@ -190,7 +187,7 @@ public final class Demo implements Callable<Integer> {
         return table.stream().noneMatch(row -> Boolean.FALSE.equals(row.held));
     }
 
-    /** Starts the first member, which creates the cluster, and then the others, which join concurrently. */
+    /** Starts the members one by one, so that each gets its number as its ID. The first creates the cluster. */
     private void startMembers(Path folder) throws IOException, InterruptedException, DemoFailedException {
         for (int number = 1; number <= 3; number++) {
             members.add(new MemstoreProcess(
@@ -199,27 +196,24 @@ public final class Demo implements Callable<Integer> {
                     folder.resolve("member-" + number + ".log"),
                     ChildJvmCommandBuilder.command(ChildJvmCommandBuilder.SMALL, mainClass)));
         }
-        startAll(members.subList(0, 1));
-        startAll(members.subList(1, 3));
+        for (MemstoreProcess member : members) {
+            startOnFreePorts(member);
+        }
         await(
                 "all three know three members",
                 () -> all(member -> web.json(member, "/peers").size() == 3));
     }
 
-    private void startAll(List<MemstoreProcess> processes)
+    private void startOnFreePorts(MemstoreProcess process)
             throws IOException, InterruptedException, DemoFailedException {
-        for (MemstoreProcess process : processes) {
+        for (int attempt = 1; ; attempt++) {
             process.pickPorts();
             start(process);
-        }
-        for (MemstoreProcess process : processes) {
-            int attempt = 1;
-            while (!isReady(process)) {
-                if (!process.lostItsAddress() || attempt++ == PORT_ATTEMPTS) {
-                    throw new DemoFailedException("Member " + process.number() + " did not start.");
-                }
-                process.pickPorts();
-                start(process);
+            if (isReady(process)) {
+                return;
+            }
+            if (!process.lostItsAddress() || attempt == PORT_ATTEMPTS) {
+                throw new DemoFailedException("Member " + process.number() + " did not start.");
             }
         }
     }
@@ -280,9 +274,10 @@ public final class Demo implements Callable<Integer> {
                 writers.repeated());
 
         print("Starting member %d again", killed.victim.number());
-        long restarted = System.nanoTime();
+        restarted = killed.victim;
+        long restartNanos = System.nanoTime();
         catchUp(killed.victim, survivors);
-        Duration caughtUp = since(restarted);
+        Duration caughtUp = since(restartNanos);
         print("  it has caught up after %s", text(caughtUp));
         return List.of(
                 new Row("writes acknowledged", count(writers.acknowledged().size()), all, writing),
@@ -360,16 +355,39 @@ public final class Demo implements Callable<Integer> {
     }
 
     private void offer() throws InterruptedException, DemoFailedException {
-        // Print the leader's URL, because its status page shows the demo's writes and the failover. The page of the
-        // restarted member would not show them.
-        print(
-                "The cluster stays up until Ctrl+C. See it at %s/ in a browser, or try in another terminal:",
-                leader(members).url());
-        print("  curl -X PUT %s/store/1/hello", members.get(0).url());
-        print("  curl %s/store/1", members.get(1).url());
-        print("  curl %s/leader", members.get(2).url());
-        print("  curl %s/peers", members.get(0).url());
-        print("  curl -X POST %s/campaign", members.get(1).url());
+        MemstoreProcess leader = leader(members);
+        // This member's page shows the demo's writes and its failover, and survives when the user kills the leader.
+        MemstoreProcess follower = members.stream()
+                .filter(member -> member != leader && member != restarted)
+                .findFirst()
+                .orElseThrow();
+        print("The cluster stays up until Ctrl+C. See it at %s/ in a browser.", follower.url());
+        printMembers(leader);
+        print("Try in another terminal:");
+        print("  curl -X PUT %s/store/1/hello", leader.url());
+        print("  curl %s/store/1", follower.url());
+        print("  ./coracle cluster status --at %s", follower.raftAddress());
+        print("Kill the leader, start it again, and give it back the leadership:");
+        print("  kill -9 %d", leader.pid());
+        print("  ./coracle %s", leader.arguments().stream().map(Demo::quoted).collect(Collectors.joining(" ")));
+        print("  curl -X POST %s/transfer_leader/%d", follower.url(), leader.number());
+    }
+
+    private void printMembers(MemstoreProcess leader) {
+        for (MemstoreProcess member : members) {
+            print(
+                    "  member %d   process %d   raft %s   web %s%s",
+                    member.number(),
+                    member.pid(),
+                    member.raftAddress(),
+                    member.url(),
+                    member == leader ? "   leads" : "");
+        }
+    }
+
+    /** Quotes an argument for a POSIX shell, if necessary. */
+    private static String quoted(String argument) {
+        return argument.matches("[\\w./:-]+") ? argument : "'" + argument.replace("'", "'\\''") + "'";
     }
 
     /** Returns the leader's process, waiting until one of the {@code candidates} reports that it leads. */

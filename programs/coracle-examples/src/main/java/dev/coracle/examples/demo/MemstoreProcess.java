@@ -90,8 +90,8 @@ public final class MemstoreProcess {
      */
     public void start(List<String> options) throws IOException {
         List<String> command = new ArrayList<>(launch);
-        command.addAll(List.of("memstore", "--raft-addr", raftAddress, "--web-server", webAddress));
-        command.addAll(List.of("--data-dir", directory.toString(), "--exit-with-parent"));
+        command.addAll(arguments());
+        command.add("--exit-with-parent");
         command.addAll(options);
         ProcessBuilder builder = new ProcessBuilder(command)
                 .redirectErrorStream(true)
@@ -100,6 +100,18 @@ public final class MemstoreProcess {
         // the user's own clusters.
         builder.environment().keySet().removeIf(name -> name.startsWith("CORACLE_") && !name.equals("CORACLE_LOG"));
         process = builder.start();
+    }
+
+    /** Returns the arguments of {@code coracle} that restart this member. */
+    List<String> arguments() {
+        return List.of(
+                "memstore",
+                "--raft-addr",
+                raftAddress,
+                "--web-server",
+                webAddress,
+                "--data-dir",
+                directory.toAbsolutePath().toString());
     }
 
     /** Checks whether the process is alive, which includes being suspended by SIGSTOP. */
