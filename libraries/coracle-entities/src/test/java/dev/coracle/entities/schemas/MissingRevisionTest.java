@@ -276,6 +276,8 @@ class MissingRevisionTest {
         List<String> lines = new ArrayList<>(Files.readAllLines(file));
         lines.set(0, "# The stored schemas of an entity type. TestEntities.checkSchema updates this file; commit it.");
         Files.writeString(file, String.join(lineEnd, lines) + lineEnd);
+        assertThatThrownBy(() -> checkSchema(Cents.TYPE.tables(LATER)))
+                .hasMessageContaining("with the unchanged entity type");
         checkSchema(Cents.TYPE);
         checkSchema(Cents.TYPE.tables(LATER));
     }

@@ -22,7 +22,7 @@ final class SchemaFileHistory {
             + " declarations can be deleted, and you need no older backup or export file, delete the lines of the"
             + " schema file that begin with #earlier";
 
-    private static final String CURRENT = "#current ";
+    static final String CURRENT = "#current ";
     private static final Codec<Line> CODEC = Codec.records(Line.class);
 
     private record Line(Entry entry, byte[] schema, Map<String, String> tables) {}

@@ -60,6 +60,14 @@ public final class SchemaTextFile {
             }
             SchemaChangeCheck check = new SchemaChangeCheck(recorded);
             List<String> problems = new ArrayList<>(check.newFunctionsWithoutRevisions());
+            if (!problems.isEmpty()
+                    && stored.startsWith(FORMER_HEADER.strip())
+                    && !stored.contains("\n" + SchemaFileHistory.CURRENT)) {
+                problems.add(
+                        0,
+                        "The file is from a release that recorded no functions. If the following are already deployed,"
+                                + " first run checkSchema with the unchanged entity type, and commit the file.");
+            }
             problems.addAll(check.undeclaredChanges());
             if (problems.isEmpty()) {
                 problems.addAll(check.changesThatOutdateBackups());
