@@ -160,7 +160,9 @@ final class ClusterHealth {
         if (!report.unreadyReason().isEmpty()) {
             return new Condition(StatusSeverity.WARNING, "Not ready: " + report.unreadyReason(), false);
         }
-        return problemsOf(report).stream().allMatch(ClusterHealth::isGroupWarning)
+        // The leader reports a pending removal, but the problem is the unreachable member's.
+        return problemsOf(report).stream()
+                        .allMatch(problem -> isGroupWarning(problem) || Phrase.AUTOMATIC_REMOVAL.isIn(problem))
                 ? new Condition(StatusSeverity.OK, "Healthy", true)
                 : new Condition(StatusSeverity.WARNING, "Needs attention", true);
     }

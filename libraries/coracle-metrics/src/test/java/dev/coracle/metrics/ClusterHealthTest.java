@@ -46,6 +46,14 @@ class ClusterHealthTest {
     }
 
     @Test
+    void aPendingRemovalIsNoProblemOfTheLeader() {
+        List<MemberReport> reports = reports("removes ok dead");
+        ClusterHealth health = new ClusterHealth(reports);
+        assertThat(health.condition(reports.get(0)).text()).isEqualTo("Healthy");
+        assertThat(health.verdict().problems()).anyMatch(problem -> problem.contains("automatic removal"));
+    }
+
+    @Test
     void aMemberThatIsCutOffDoesNotClaimThatTheOthersHaveNoLeader() {
         assertThat(new ClusterHealth(reports("leaderless dead dead")).verdict().problems())
                 .containsExactly("member 2 does not answer: refused", "member 3 does not answer: refused");
@@ -134,6 +142,7 @@ class ClusterHealthTest {
         };
         List<String> warnings = switch (state) {
             case "warns" -> List.of("its certificate expires soon");
+            case "removes" -> List.of("member 3 is due for automatic removal once it has been unreachable for 20 s");
             case "hangs" -> List.of("its state machine hangs: it has been applying entry 5");
             case "receives" -> List.of("its replica of \"g\" warns: member 3 does not vote yet: it is catching up");
             case "publisher-fails" ->

@@ -47,6 +47,9 @@ public enum Phrase {
     /** Describes a host that does not respond, in a report on replica placement. */
     HOST_SILENT("it does not answer"),
 
+    /** Part of the leader's warning about an unreachable member that it will remove. */
+    AUTOMATIC_REMOVAL("automatic removal"),
+
     /** Occurs in the error message if moving all replicas off a host (draining it) has timed out. */
     STILL_DRAINING("have not given up"),
 

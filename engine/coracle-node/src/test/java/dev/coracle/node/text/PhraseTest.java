@@ -22,6 +22,7 @@ class PhraseTest {
                         "REPLICA_HANGS < hangs; >",
                         "MORE_REPLICAS_WARN < more replicas have warnings>",
                         "HOST_SILENT <it does not answer>",
+                        "AUTOMATIC_REMOVAL <automatic removal>",
                         "STILL_DRAINING <have not given up>",
                         "IS_HOST <this is a RaftHost>",
                         "CALLER_EXPECTS <the caller expects >",

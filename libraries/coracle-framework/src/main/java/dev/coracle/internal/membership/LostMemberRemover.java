@@ -9,6 +9,7 @@ import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.Reply;
+import dev.coracle.node.text.Phrase;
 import dev.coracle.raft.ConfState;
 import java.time.Duration;
 import java.time.Instant;
@@ -144,8 +145,9 @@ public final class LostMemberRemover {
                 ? "moves are paused; run `cluster resume-moves` after the maintenance"
                 : suspect.obstacle;
         String state = reason.isEmpty()
-                ? MemberIds.nameOf(id) + " is due for automatic removal once it has been unreachable for " + text(wait)
-                : "the automatic removal of " + MemberIds.nameOf(id) + " is blocked: " + reason;
+                ? MemberIds.nameOf(id) + " is due for " + Phrase.AUTOMATIC_REMOVAL.words()
+                        + " once it has been unreachable for " + text(wait)
+                : "the " + Phrase.AUTOMATIC_REMOVAL.words() + " of " + MemberIds.nameOf(id) + " is blocked: " + reason;
         Duration left = wait.minusNanos(suspect.waitedNanos).truncatedTo(ChronoUnit.SECONDS);
         return state + " (remaining wait: " + text(left.isNegative() ? Duration.ZERO : left) + ")";
     }
