@@ -13,6 +13,12 @@ import java.util.function.Supplier;
  * {@code /health/ready}.
  */
 final class MonitoringRoutes {
+    private static final String STARTING = """
+            This member is still starting. The status page appears here when it has started.
+
+            A new cluster waits for the other addresses in --founders, and a member with --join waits for its cluster.
+            The member's log names the addresses that are missing.""";
+
     private final PendingRequestLimiter pending;
     private final LateInitializedValue<MonitoringEndpoints> endpoints = new LateInitializedValue<>();
     private final LateInitializedValue<StatusPage> statusPage = new LateInitializedValue<>();
@@ -49,6 +55,10 @@ final class MonitoringRoutes {
     }
 
     private void show(Context context) {
+        if (!statusPage.isSet() && context.path().equals(StatusPage.PAGE)) {
+            HttpExchangeUtils.plain(context.status(503).header("Refresh", "1"), STARTING);
+            return;
+        }
         StatusPage page = statusPage.get();
         pending.answer(
                 context,
