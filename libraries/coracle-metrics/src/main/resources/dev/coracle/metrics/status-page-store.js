@@ -111,7 +111,7 @@ async function free(lock, holder) {
   if (!done || !holder.warning) return;
 
   output.dataset.severity = 'warning';
-  setText(output, `${title}: done. ${holder.warning}`);
+  setText(output, `${output.textContent}. ${holder.warning}`);
   revoke.hidden = !holder.revocable;
   setText(revoke, `Revoke lease ${holder.lease}`);
   revoke.onclick = async () => {

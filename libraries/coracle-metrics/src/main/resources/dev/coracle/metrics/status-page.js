@@ -50,10 +50,10 @@ function moment(time) {
   return day(time) === day(new Date()) ? clock(time) : `${day(time)}, ${clock(time)}`;
 }
 
-/** Spells out the characters by which somebody's text could break lines or reverse the text around it. */
+/** Spells out the characters that could break lines or reverse the surrounding text, and spaces that would not show. */
 function visible(text) {
   const escape = character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
-  return text.replace(/[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu, escape);
+  return text.replace(/[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]|^ | $| (?= )/gu, escape);
 }
 
 // ---- updates in place, which keep the selection and the focus
@@ -236,7 +236,7 @@ async function act(id, button, output) {
 async function post(path, title, output) {
   const report = (severity, text) => {
     output.dataset.severity = severity;
-    setText(output, `${title}: ${text}`);
+    setText(output, `${moment(new Date())} · ${title}: ${text}`);
   };
   report('warning', 'working …');
   // OriginGuard accepts Coracle-Request even if a proxy has rewritten Host.

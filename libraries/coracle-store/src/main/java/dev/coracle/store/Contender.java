@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *     estimated from the lease, and may be too late if members have restarted; it is null once the lock has been
  *     extended or its task has ended
  * @param reader whether the contender holds or wants the read lock of a read-write lock
- * @param value for the leader of an election, the first 200 characters of its value; otherwise empty
+ * @param value for the leader of an election, its value, cut after 200 characters with an ellipsis; otherwise empty
  */
 public record Contender(
         long token,

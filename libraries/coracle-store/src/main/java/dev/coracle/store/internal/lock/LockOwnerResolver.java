@@ -126,6 +126,6 @@ final class LockOwnerResolver {
     private static String shorten(String text) {
         return text.codePointCount(0, text.length()) <= MAX_TEXT_CHARS
                 ? text
-                : text.substring(0, text.offsetByCodePoints(0, MAX_TEXT_CHARS));
+                : text.substring(0, text.offsetByCodePoints(0, MAX_TEXT_CHARS)) + "…";
     }
 }

@@ -18,10 +18,12 @@ import dev.coracle.store.Hold;
 import dev.coracle.store.Op;
 import dev.coracle.store.Store;
 import dev.coracle.store.StoreException;
+import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Jvm;
 import dev.coracle.testsupport.Ports;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -29,6 +31,7 @@ import java.util.Base64;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -83,12 +86,15 @@ class StatusPageBrowserTest {
         browser.click(".member [name=snapshot]");
         browser.confirm();
         browser.awaitText(".member output", "Snapshot: done");
+        assertThat(browser.text(".member output")).containsPattern("^\\d\\d.\\d\\d.\\d\\d");
 
         browser.run("getSelection().selectAllChildren(document.querySelector('.address'))");
         third.close();
         browser.awaitText("#headline", "Degraded, survives no failure");
         browser.awaitText(".member[data-key='3'][data-severity=critical]", "No answer");
         browser.awaitText("#events", "member 3 stopped answering");
+        browser.run("window.confirm = () => true; document.querySelector('.member [name=remove]').click()");
+        browser.awaitText(".member output", "Remove: refused");
         join(3);
         browser.awaitText("#events", "member 3 is back");
         browser.awaitText("#headline", HEALTHY);
@@ -127,6 +133,13 @@ class StatusPageBrowserTest {
         holder.keys().put(Op.put(key, "").withLease(lease)).join();
         browser.awaitText(".waiters li:nth-child(2)", leaseText);
 
+        try (Hold spaced = holder.lock("z  z ").acquire()) {
+            browser.awaitText("#locks tbody", "token " + spaced.token());
+            assertThat(browser.text("#locks tbody")).contains("z\\u0020 z\\u0020");
+        }
+        Await.until(
+                "the page drops the lock", () -> !browser.text("#locks tbody").contains("z\\u0020"));
+
         browser.click("#locks [name=free]");
         assertThat(browser.confirm()).contains("token " + first.token()).doesNotContain("never notice");
         browser.awaitText("#freed", "done");
@@ -156,11 +169,12 @@ class StatusPageBrowserTest {
                 .shards("maps", type.replicas(3), 3)
                 .start();
         opened.push(host);
-        StatusPage page = new StatusPage(host, observer);
+        AtomicReference<StatusPage> page = new AtomicReference<>(new StatusPage(host, observer));
         HttpServer site = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
         site.createContext("/", exchange -> {
             try (exchange) {
-                var response = page.get(exchange.getRequestURI().getPath()).join();
+                var response =
+                        page.get().get(exchange.getRequestURI().getPath()).join();
                 exchange.getResponseHeaders().set("Content-Type", response.contentType());
                 exchange.sendResponseHeaders(response.status(), 0);
                 exchange.getResponseBody().write(response.body().getBytes(StandardCharsets.UTF_8));
@@ -176,6 +190,10 @@ class StatusPageBrowserTest {
         browser.awaitText("#grid tr:first-child:has([data-state=stopped])", "maps/2");
         browser.run("const field = document.querySelector('#group-name'); field.value = '/1'; field.oninput()");
         assertThat(browser.text("#grid tbody")).contains("maps/1").doesNotContain("maps/2");
+
+        assertThat(browser.text("main")).contains("Balance leaders");
+        page.updateAndGet(StatusPage::readOnly);
+        Await.until("the buttons are gone", () -> !browser.text("main").contains("Balance leaders"));
     }
 
     private Store connect(String process) {
@@ -191,7 +209,16 @@ class StatusPageBrowserTest {
     /** Node 1 serves the page. It has a process of its own, so that it can be frozen. */
     private Process startFirst(Class<?> program) throws Exception {
         List<String> command = Jvm.small().command(program);
-        command.addAll(List.of("--web-server", addresses.get(0), "--raft-addr", addresses.get(1)));
+        // A web port on loopback accepts only the host name in --web-server.
+        command.add(
+                1,
+                "-Djdk.net.hosts.file="
+                        + Files.writeString(folder.resolve("hosts"), "127.0.0.1 cluster.test localhost"));
+        command.addAll(List.of(
+                "--web-server",
+                addresses.get(0).replace("127.0.0.1", "cluster.test"),
+                "--raft-addr",
+                addresses.get(1)));
         command.addAll(List.of(
                 "--cluster-name", CLUSTER, "--data-dir", folder.resolve("1").toString()));
         Process process = new ProcessBuilder(command)
