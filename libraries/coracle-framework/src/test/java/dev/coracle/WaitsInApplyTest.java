@@ -197,9 +197,6 @@ class WaitsInApplyTest {
                     entry("RaftClient.propose/2", () -> client.propose("x", PATIENCE)),
                     entry("RaftClient.query/1", () -> client.query("x")),
                     entry("RaftClient.query/2", () -> client.query("x", PATIENCE)),
-                    entry(
-                            "RaftClient.call/4",
-                            () -> client.call("x", DecidingStateMachine.Mode.QUERY, null, answer -> answer)),
                     entry("RaftClient.poll/2", () -> client.poll("x", PATIENCE)),
                     entry("RaftClient.openSession/0", () -> client.openSession().thenCompose(ClientSession::close)),
                     entry("ClusterClient.members/0", own::members),
@@ -220,6 +217,8 @@ class WaitsInApplyTest {
             assertThat(requests.keySet())
                     .containsExactlyInAnyOrderElementsOf(futuresOf(RaftClient.class, ClusterClient.class));
             requests.forEach((name, request) -> assertAnswered(name, request));
+            assertAnswered(
+                    "RaftClient.call", () -> client.call("x", DecidingStateMachine.Mode.QUERY, null, answer -> answer));
         }
         assertAnswered("another member", () -> other.propose("x"));
         assertAnswered("a stage of both", () -> raft.reports().thenCompose(reports -> other.read(state -> 1)));

@@ -202,12 +202,7 @@ public class EntityBugsTest {
                     "shard/ShardState",
                     "tasks.onApplied(batch);",
                     ""),
-            bug(
-                    "a paused task starts",
-                    Promise.PAUSES,
-                    "leader/ShardBatchBuilder",
-                    ": paused.names, turn",
-                    ": Set.of(), turn"),
+            bug("a paused task starts", Promise.PAUSES, "leader/ShardBatchBuilder", ": paused.names,", ": Set.of(),"),
             bug(
                     "a handover ignores running tasks",
                     Promise.TASK_HANDOVER,
