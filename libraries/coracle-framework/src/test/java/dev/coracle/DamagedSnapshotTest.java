@@ -2,6 +2,7 @@ package dev.coracle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.testsupport.Await;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -35,6 +36,9 @@ class DamagedSnapshotTest {
                 .dataDirectory(directory)
                 .segmentBytes(65_536)
                 .start()) {
+            Await.until(
+                    "the level is raised",
+                    () -> Files.readString(directory.resolve("cluster")).contains("lowest-level=10"));
             raft.propose(1L).get();
             raft.snapshot().get();
             Path file;

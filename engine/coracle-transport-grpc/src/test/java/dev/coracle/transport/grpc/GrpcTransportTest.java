@@ -46,7 +46,7 @@ public class GrpcTransportTest extends TransportContract {
 
     @Test
     void theLoggerHasTheNameThatUsersConfigure() {
-        assertThat(TransportLogging.LOGGER_NAME).isEqualTo(GrpcTransport.class.getName());
+        assertThat(TransportLogging.LOGGER_NAME).isEqualTo("dev.coracle.transport.grpc.GrpcTransport");
     }
 
     @Test
