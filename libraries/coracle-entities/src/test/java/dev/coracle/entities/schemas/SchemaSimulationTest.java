@@ -46,7 +46,7 @@ class SchemaSimulationTest {
                     Promise.EXACTLY_ONCE,
                     "leader/EntityCallRunner",
                     "requestKey != null && kept != null",
-                    "requestKey != null && kept != null && kept.commandSchema() == new SchemaTaggedValue(call.command()).schemaId()"),
+                    "requestKey != null && kept != null && kept.commandSchema() == new dev.coracle.entities.internal.format.SchemaTaggedValue(call.command()).schemaId()"),
             bug(
                     "a retry from another version is refused",
                     Promise.STORED_RESULTS,
