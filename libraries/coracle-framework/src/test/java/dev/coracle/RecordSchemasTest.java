@@ -182,6 +182,48 @@ class RecordSchemasTest {
     }
 
     @Test
+    void aStaleQueryThatOneMemberDeclinesIsComparedWithTheNext() throws Exception {
+        start(at(0, answering(Counts.class, new Counts(100, 3))));
+        start(at(1, answering(Counts.class, new Counts(100, 3)))
+                        .join(addresses.get(0))
+                        .learner(true))
+                .close();
+        SwappedCounts swapped = new SwappedCounts(3, 100);
+        String id = refusedFor("moved", () -> start(at(1, answering(SwappedCounts.class, swapped))));
+        var upgraded = start(at(1, answering(SwappedCounts.class, swapped)).acceptCodecShape(id));
+        CompletableFuture<Boolean> blocked = new CompletableFuture<>();
+        CompletableFuture<Boolean> released = new CompletableFuture<>();
+        open.add(() -> released.complete(true));
+        var unused = upgraded.read(machine -> blocked.complete(true) && released.join());
+        blocked.join();
+
+        // Each client begins with a random member.
+        for (int i = 0; i < 8; i++) {
+            try (var client = RaftClient.builder(Codec.int64(), Codec.records(SwappedCounts.class))
+                    .addresses(addresses.get(0))
+                    .requestTimeout(TIMEOUT)
+                    .open()) {
+                refusedFor("moved", client.withConsistency(Consistency.STALE).query(0L)::join);
+            }
+        }
+    }
+
+    /** Returns a member that responds to every command and query with {@code result}. */
+    private static <R> RaftBuilder<Long, R, ?> answering(Class<R> type, R result) {
+        class Constant extends ValueStateMachine<Long, R, Long> implements QueryableStateMachine<Long, R> {
+            Constant() {
+                super(0L, Codec.int64(), (same, n) -> new Next<>(same, result));
+            }
+
+            @Override
+            public R query(Long question) {
+                return result;
+            }
+        }
+        return Raft.builder(new Constant(), Codec.int64(), Codec.records(type));
+    }
+
+    @Test
     void aRefusedJoinerIsNotAddedAndStartsOnceItIsCorrected() throws Exception {
         var leader = start(member(0, First.class));
         leader.propose(PAYMENT).join();

@@ -3,7 +3,6 @@ package dev.coracle.internal.route;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.records.ClientSchema;
 import dev.coracle.internal.request.FetchSchemaTask;
-import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.node.Failure;
 import org.jspecify.annotations.Nullable;
@@ -31,15 +30,15 @@ final class ClientSchemaCheck {
     }
 
     /**
-     * The outcome of a comparison. It holds for all requests that have waited for it, wherever they are sent next.
-     * Later requests repeat the comparison after a refusal.
+     * The outcome of a comparison. It holds for all requests that have waited for it, wherever they are sent next,
+     * except for stale queries. Later requests repeat the comparison after a refusal.
      */
     private record Verdict(
             @Nullable Leader leader,
             long lastRequest,
             @Nullable String refusal) {}
 
-    private final LeaderRequestRouter route;
+    private final RemoteRequestRouter route;
     private final ClientSchema schema;
     private volatile Verdict verdict = new Verdict(null, Long.MIN_VALUE, null);
 
@@ -49,7 +48,7 @@ final class ClientSchemaCheck {
     private long lastWaiting = Long.MIN_VALUE;
     private String delay = "the leader has not sent its schema yet";
 
-    ClientSchemaCheck(LeaderRequestRouter route, ClientSchema schema) {
+    ClientSchemaCheck(RemoteRequestRouter route, ClientSchema schema) {
         this.route = route;
         this.schema = schema;
     }
@@ -66,7 +65,8 @@ final class ClientSchemaCheck {
         if (!attempt.task().kind().usesCodecs() || (known.leader != null && known.leader.isAt(destination))) {
             return true;
         }
-        if (attempt.number() > known.lastRequest) {
+        // A stale query that one member declines goes to another, which may run a different version.
+        if (attempt.number() > known.lastRequest || (known.leader != null && route.servesStaleQueries())) {
             await(attempt);
         } else if (known.refusal != null) {
             attempt.giveUp(ReplyCallbackFactory.refused(known.refusal));
