@@ -318,7 +318,11 @@ class UnusedSettingsTest {
                     host.awaitLeaders(Duration.ofSeconds(60)).join();
                     assertThat(List.of("carts/0", "added", "own"))
                             .map(group -> field(
-                                    field(field(host.replica(group).orElseThrow(), "own"), "settings"), "keepKeys"))
+                                    field(
+                                            ReflectionTestUtils.invokeMethod(
+                                                    host.replica(group).orElseThrow(), "engine"),
+                                            "settings"),
+                                    "keepKeys"))
                             .containsExactly(kept, kept, Duration.ofMinutes(10));
                     assertThat(warnings.lines).noneMatch(line -> line.contains("coracle.keep-keys has no effect"));
                     assertThat(warnings.lines)

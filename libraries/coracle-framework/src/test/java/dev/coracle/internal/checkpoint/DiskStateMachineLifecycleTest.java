@@ -552,7 +552,7 @@ class DiskStateMachineLifecycleTest {
         assertThat(lines(start("b", new FileJournal()))).containsExactly("one", "two");
         assertThat(newestIsCheckpoint("b")).isTrue();
         assertThatThrownBy(() -> start("c", new Journal())).hasMessageContaining("has its state machine on the heap");
-        assertThat(Files.readString(root.resolve("b/cluster"))).containsPattern("format.*3");
+        assertThat(Files.readString(root.resolve("b/cluster"))).contains("on-disk=true");
     }
 
     @Test
