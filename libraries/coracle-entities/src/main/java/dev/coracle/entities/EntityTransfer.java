@@ -56,7 +56,8 @@ public final class EntityTransfer {
 
     /**
      * Freezes all entity types of the cluster, so that they run no commands, timers, messages or tasks. Queries keep
-     * working.
+     * working. This method first waits for the types that a host declares but the cluster has not created yet, and
+     * fails if too few hosts have such a type.
      *
      * @return descriptions of the events and messages that are still in transit. Call this method again until the list
      *     is empty

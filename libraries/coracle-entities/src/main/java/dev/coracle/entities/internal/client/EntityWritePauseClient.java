@@ -1,6 +1,9 @@
 package dev.coracle.entities.internal.client;
 
+import dev.coracle.GroupStatus;
 import dev.coracle.HostClient;
+import dev.coracle.HostStatus;
+import dev.coracle.Member;
 import dev.coracle.PlacementStatus;
 import dev.coracle.RaftException;
 import dev.coracle.effects.EffectsStatus;
@@ -9,12 +12,18 @@ import dev.coracle.entities.internal.format.ShardFence;
 import dev.coracle.entities.internal.format.ShardFence.Freeze;
 import dev.coracle.node.text.Phrase;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
 /**
@@ -22,12 +31,16 @@ import java.util.stream.Stream;
  * exchange messages.
  */
 public record EntityWritePauseClient(HostClient client) {
+    /** How long a freeze waits for a host's list of groups, before it regards the host as down. */
+    private static final long STATUS_SECONDS = 2;
+
     /**
      * Freezes all entity types, unless they are frozen already. Returns the reasons why a consistent export is not
      * possible yet; see {@link #obstacles}.
      */
     public List<String> freeze(long id) throws IOException {
-        Map<ExportImportRequestSender, List<Status>> types = entityTypes();
+        Set<String> declared = awaitDeclaredTypes();
+        Map<ExportImportRequestSender, List<Status>> types = entityTypes(declared);
         if (types.isEmpty()) {
             throw new IOException("the cluster has no entity types");
         }
@@ -47,7 +60,49 @@ public record EntityWritePauseClient(HostClient client) {
                                         : fence.withFreeze(new Freeze(id, others, false)));
             }
         }
-        return obstacles();
+        return obstacles(entityTypes(declared));
+    }
+
+    /** Waits until the cluster has created each type that a running host declares, and returns their names. */
+    private Set<String> awaitDeclaredTypes() throws IOException {
+        // Begin with any host, because the members may be unknown until the first types have been created.
+        Set<String> names = awaitTypesOf(new RetriedRequest<>("the hosts", client::status).await());
+        List<Member> hosts = new RetriedRequest<>("the hosts", client::members).await();
+        for (CompletableFuture<HostStatus> status :
+                hosts.stream().map(client::status).toList()) {
+            try {
+                names.addAll(awaitTypesOf(status.get(STATUS_SECONDS, TimeUnit.SECONDS)));
+            } catch (ExecutionException | TimeoutException e) {
+                // Skip the host. A type is created only once a majority of the hosts has it.
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new InterruptedIOException("the freeze was interrupted");
+            }
+        }
+        return names;
+    }
+
+    private Set<String> awaitTypesOf(HostStatus host) throws IOException {
+        Set<String> names = new TreeSet<>();
+        for (GroupStatus group : host.groups()) {
+            if (!group.name().equals(group.type() + "/0")) {
+                continue;
+            }
+            names.add(group.type());
+            if (group.clusterId() == 0 && group.state() == GroupStatus.State.STARTING) {
+                try {
+                    // The lookup waits for the group's creation.
+                    var unused = ExportImportRequestSender.of(client, group.type());
+                } catch (RaftException e) {
+                    throw new IOException(
+                            "host " + Long.toUnsignedString(host.id()) + " declares " + group.type()
+                                    + ", but the cluster has not created it yet. Start enough hosts with that type,"
+                                    + " and try again",
+                            e);
+                }
+            }
+        }
+        return names;
     }
 
     /**
@@ -55,7 +110,10 @@ public record EntityWritePauseClient(HostClient client) {
      * undelivered message.
      */
     public List<String> obstacles() throws IOException {
-        Map<ExportImportRequestSender, List<Status>> types = entityTypes();
+        return obstacles(entityTypes(Set.of()));
+    }
+
+    private List<String> obstacles(Map<ExportImportRequestSender, List<Status>> types) throws IOException {
         Set<String> found = new LinkedHashSet<>();
         types.forEach((shards, statuses) -> {
             if (statuses.stream().anyMatch(status -> status.fence().freeze() == null)) {
@@ -104,7 +162,7 @@ public record EntityWritePauseClient(HostClient client) {
      * now run in another cluster.
      */
     public void unfreeze(boolean isForced) throws IOException {
-        Map<ExportImportRequestSender, List<Status>> types = entityTypes();
+        Map<ExportImportRequestSender, List<Status>> types = entityTypes(Set.of());
         for (Map.Entry<ExportImportRequestSender, List<Status>> type : types.entrySet()) {
             for (Status status : isForced ? List.<Status>of() : type.getValue()) {
                 requireSafeToUnfreeze(type.getKey().type(), status.fence(), types);
@@ -146,17 +204,23 @@ public record EntityWritePauseClient(HostClient client) {
         return types.values().stream().flatMap(List::stream).map(Status::fence);
     }
 
-    /** Returns the status of each shard, for every entity type in the cluster. */
-    private Map<ExportImportRequestSender, List<Status>> entityTypes() throws IOException {
-        Map<ExportImportRequestSender, List<Status>> types = new LinkedHashMap<>();
+    /**
+     * Returns the status of each shard, for every entity type in the cluster.
+     *
+     * @param known names to try in addition to those in the placement, which may be outdated
+     */
+    private Map<ExportImportRequestSender, List<Status>> entityTypes(Set<String> known) throws IOException {
+        Set<String> names = new TreeSet<>(known);
         for (PlacementStatus.Group group :
                 new RetriedRequest<>("the hosts", client::placement).await().groups()) {
-            if (!group.name().endsWith("/0")) {
-                continue;
+            if (group.name().endsWith("/0")) {
+                names.add(group.name().replace("/0", ""));
             }
+        }
+        Map<ExportImportRequestSender, List<Status>> types = new LinkedHashMap<>();
+        for (String name : names) {
             try {
-                ExportImportRequestSender shards =
-                        ExportImportRequestSender.of(client, group.name().replace("/0", ""));
+                ExportImportRequestSender shards = ExportImportRequestSender.of(client, name);
                 types.put(shards, shards.statuses());
             } catch (RaftException e) {
                 // Skip shard sets that are not entity types. The lookup refuses a set whose name differs from the name
