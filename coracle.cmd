@@ -26,8 +26,12 @@ java.exe -version >nul 2>nul
 if errorlevel 1 goto nojava
 
 :run
+rem Most commands end before the optimizing compiler pays off.
+set "compiler="
+for %%c in (cluster entities locks tls -h --help -V --version) do if "%~1"=="%%c" set "compiler=-XX:TieredStopAtLevel=1"
+for %%c in (backup check-backup restore restore-groups recover export import) do if "%~2"=="%%c" set "compiler="
 rem The JVM's own warnings would go to the standard output, which may be a backup.
-"%java%" -Xlog:all=off:stdout -Xlog:all=warning:stderr -XX:+DisplayVMOutputToStderr -jar "%jar%" %*
+"%java%" %compiler% -Xlog:all=off:stdout -Xlog:all=warning:stderr -XX:+DisplayVMOutputToStderr -jar "%jar%" %*
 exit /b %errorlevel%
 
 :unbuilt

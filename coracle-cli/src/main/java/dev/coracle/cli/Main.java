@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 import picocli.AutoComplete;
 import picocli.CommandLine;
+import picocli.CommandLine.Command;
 
 /** The entry point of the command line. */
 public final class Main {
@@ -79,6 +80,8 @@ public final class Main {
             Security.setProperty(
                     "networkaddress.cache.negative.ttl", System.getProperty("sun.net.inetaddr.negative.ttl", "2"));
         }
+        // Netty's buffer events would initialize the Flight Recorder, which slows down every start.
+        System.getProperties().putIfAbsent("io.netty.jfr.enabled", "false");
         try {
             LoggingConfigurer.configure(System.getenv("CORACLE_LOG"));
         } catch (IllegalArgumentException e) {
@@ -112,13 +115,13 @@ public final class Main {
         commands.putAll(added);
         CommandLine program = new CommandLine(new CoracleCommand());
         Supplier<Object> wanted = arguments.length == 0 ? null : commands.get(arguments[0]);
-        if (wanted == null) {
-            commands.forEach((name, command) -> program.addSubcommand(name, command.get()));
-            program.addSubcommand(new AutoComplete.GenerateCompletion());
-        } else {
+        if (wanted != null) {
             // Register only the requested command. Loading the options of all commands would take longer than most
             // commands run.
-            program.addSubcommand(arguments[0], wanted.get());
+            program.addSubcommand(arguments[0], narrow(wanted.get(), arguments.length > 1 ? arguments[1] : ""));
+        } else if (!words.equals("--version ") && !words.equals("-V ")) {
+            commands.forEach((name, command) -> program.addSubcommand(name, command.get()));
+            program.addSubcommand(new AutoComplete.GenerateCompletion());
         }
         setVersion(program);
         ArgumentFileExpander files = new ArgumentFileExpander(program.getCommandSpec());
@@ -142,6 +145,17 @@ public final class Main {
                     + " coracle-cli/target/lib/rocksdbjni-*.jar from a build into the lib directory");
             return CommandLine.ExitCode.SOFTWARE;
         }
+    }
+
+    /** Returns a stand-in for a command with only the named subcommand, or the command if it has no such subcommand. */
+    private static Object narrow(Object command, String name) {
+        Command declaration = command.getClass().getAnnotation(Command.class);
+        for (Class<?> subcommand : declaration == null ? new Class<?>[0] : declaration.subcommands()) {
+            if (subcommand.getAnnotation(Command.class).name().equals(name)) {
+                return CommandLine.Model.CommandSpec.create().addSubcommand(name, new CommandLine(subcommand));
+            }
+        }
+        return command;
     }
 
     private static void setVersion(CommandLine command) {

@@ -2,6 +2,8 @@ package dev.coracle.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.commands.ClusterCommand;
+import dev.coracle.server.EntitiesCommand;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -11,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine;
 
 class MainTest {
     private final StringWriter out = new StringWriter();
@@ -65,6 +68,21 @@ class MainTest {
     void helpShowsAnExampleWithTheFullCommandName() {
         run("cluster", "status", "--help");
         assertThat(out.toString()).containsSubsequence("Example:", "coracle cluster status --at ");
+    }
+
+    @Test
+    void aSubcommandThatIsLoadedAloneHasItsFullHelp() {
+        CommandLine program = new CommandLine(new CoracleCommand())
+                .addSubcommand(new ClusterCommand())
+                .addSubcommand(new EntitiesCommand());
+        program.getSubcommands()
+                .forEach((command, parent) -> parent.getSubcommands().forEach((name, subcommand) -> {
+                    out.getBuffer().setLength(0);
+                    assertThat(run(command, name, "--help"))
+                            .as("%s %s", command, name)
+                            .isZero();
+                    assertThat(out.toString()).isEqualTo(subcommand.getUsageMessage());
+                }));
     }
 
     @Test

@@ -24,7 +24,6 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 
 /**
@@ -59,13 +58,9 @@ import picocli.CommandLine.Spec;
             EntitiesTransferCommand.Unfreeze.class
         })
 public final class EntitiesCommand {
-    @Option(
-            names = {"-h", "--help"},
-            usageHelp = true,
-            scope = ScopeType.INHERIT,
-            description = "Show this help message and exit.")
-    @SuppressWarnings("UnusedVariable") // Picocli reads this field by reflection.
-    private boolean help;
+    @Mixin
+    @SuppressWarnings("UnusedVariable") // Only picocli reads this field.
+    private HelpOption help;
 
     /** Creates the command, whose arguments picocli sets later. */
     public EntitiesCommand() {}
@@ -88,6 +83,10 @@ public final class EntitiesCommand {
 
         @Mixin
         private RaftClientOptions client;
+
+        @Mixin
+        @SuppressWarnings("UnusedVariable") // Only picocli reads this field.
+        private HelpOption help;
 
         abstract int run(EntityAdmin admin, PrintWriter out) throws IOException;
 

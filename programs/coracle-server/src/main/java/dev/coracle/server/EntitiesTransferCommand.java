@@ -50,6 +50,10 @@ abstract class EntitiesTransferCommand implements Callable<Integer> {
     @Mixin
     private RaftClientOptions client;
 
+    @Mixin
+    @SuppressWarnings("UnusedVariable") // Only picocli reads this field.
+    private HelpOption help;
+
     private long printedNanos = System.nanoTime();
 
     /** Runs the operation, and returns the message about its success. */

@@ -75,12 +75,9 @@ public final class LocksCommand implements Callable<Integer> {
             description = "Revokes the lease with this hexadecimal ID, with all its locks and keys.")
     private @Nullable String lease;
 
-    @Option(
-            names = {"-h", "--help"},
-            usageHelp = true,
-            description = "Show this help message and exit.")
+    @Mixin
     @SuppressWarnings("UnusedVariable") // Only picocli reads this field.
-    private boolean help;
+    private HelpOption help;
 
     @Mixin
     private RaftClientOptions client;
