@@ -142,7 +142,7 @@ class ClusterCommandTest {
                     .isEqualTo(2);
             assertThat(err.toString()).contains("--cacert: there is no file");
             assertThat(run(null, "backup", file + "2", at, "--cacert=" + keys)).isEqualTo(2);
-            assertThat(err.toString()).contains("keys holds no certificates");
+            assertThat(err.toString()).contains("keys holds a key store: it needs a password");
         }
     }
 
