@@ -69,12 +69,10 @@ public final class NewCommandScenario {
                         NEW::decode),
                 Codec.int64(),
                 settings -> settings);
-        TestkitAccess.internals(cluster)
-                .setBuilders((host, machine) -> Raft.builder(
-                        machine,
-                        (Codec<Object>) (Codec<?>)
-                                (upgraded.stream().map(cluster::address).anyMatch(host.address()::equals) ? NEW : OLD),
-                        Codec.int64()));
+        TestkitAccess.internals(cluster).setBuilders((host, machine) -> {
+            Codec<?> codec = upgraded.stream().map(cluster::address).anyMatch(host.address()::equals) ? NEW : OLD;
+            return Raft.builder(machine, (Codec<Object>) codec, Codec.int64());
+        });
     }
 
     /** Runs one seed, and throws a {@link Violation} if a command is accepted or refused wrongly. */
