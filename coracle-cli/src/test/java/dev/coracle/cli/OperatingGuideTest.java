@@ -181,6 +181,7 @@ class OperatingGuideTest {
     }
 
     private void restoreWithSmallRevisions() throws Exception {
+        open("../reference/etcd-api");
         follow("./coracle cluster restore monday.backup .* --small-revisions", "done: start the member in small1, .*");
         start("./coracle store --raft-address 127.0.0.1:60073 --data-dir small1");
         try (Store store = connect("60073")) {

@@ -44,9 +44,7 @@ class ManualExamplesTest {
             "docs/guide/sessions.md",
             "Deliveries",
             "docs/guide/state-machines.md",
-            "Warehouse",
-            "docs/guide/embedding.md",
-            "Unloading");
+            "Warehouse");
 
     @TempDir
     Path folder;

@@ -2,7 +2,8 @@ package dev.coracle.internal.directory;
 
 /**
  * Creates cluster IDs that encode how the cluster was created. The ID is part of join tickets, handshakes and cluster
- * files, so this information reaches every member, even through versions that do not know the layout.
+ * files, so this information reaches every member, even through versions that do not know the layout. Members and
+ * clients use it to tell which of two clusters is newer, so that comparison relies on the machines' wall clocks.
  *
  * <pre>
  * bootstrapped by one founder:  40 bits of time, in units of 16 ms | 24 random bits

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Detects whether a connection accepted by the gRPC server uses HTTP/2 or HTTP/1.1, and configures its pipeline
- * accordingly.
+ * accordingly. With TLS, a client that offers {@code h2} gets HTTP/2, because some gRPC clients offer HTTP/1.1 as well.
  */
 final class HttpVersionDetector {
     static final long HANDSHAKE_SECONDS = 10;
