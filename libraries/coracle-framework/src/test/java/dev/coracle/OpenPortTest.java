@@ -2,6 +2,7 @@ package dev.coracle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.testsupport.Ports;
 import io.grpc.ChoiceServerCredentials;
@@ -21,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A member or host listens beyond loopback only with mutual TLS, or if it is insecure. */
 class OpenPortTest {
-    private static final Path TLS_FILE = Path.of("src/test/resources/tls/shared-old.pem");
+    static final Path TLS_FILE = Path.of("src/test/resources/tls/shared-old.pem");
 
     @TempDir
     private Path folder;
@@ -47,10 +48,12 @@ class OpenPortTest {
         for (ServerCredentials credentials : List.of(
                 InsecureServerCredentials.create(),
                 oneWay.build(),
-                oneWay.clientAuth(TlsServerCredentials.ClientAuth.OPTIONAL).build(),
-                ChoiceServerCredentials.create(mutual, InsecureServerCredentials.create()))) {
+                oneWay.clientAuth(TlsServerCredentials.ClientAuth.OPTIONAL).build())) {
             assertRefused(member("0.0.0.0").tls(credentials, InsecureChannelCredentials.create())::start);
         }
+        ServerCredentials choice = ChoiceServerCredentials.create(mutual, InsecureServerCredentials.create());
+        assertThatThrownBy(() -> member("0.0.0.0").tls(choice, InsecureChannelCredentials.create()))
+                .hasMessageContainingAll("ChoiceServerCredentials", "TlsFiles");
     }
 
     @ParameterizedTest

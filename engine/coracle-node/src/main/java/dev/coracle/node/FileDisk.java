@@ -309,6 +309,8 @@ public final class FileDisk implements Disk {
     }
 
     private static final class OpenFile implements DiskFile {
+        private static final int MAX_HEAP_PIECE_BYTES = 128 << 10;
+
         private final FileChannel channel;
         private final long lockStart;
 
@@ -334,16 +336,26 @@ public final class FileDisk implements Disk {
             return new IOException("the thread was interrupted while it used the file, which closes the file", cause);
         }
 
+        /**
+         * Returns the part of a buffer for one system call. The JDK copies a heap buffer to direct memory of the same
+         * size, which the thread then keeps.
+         */
+        private static ByteBuffer piece(ByteBuffer buffer) {
+            int length = buffer.isDirect() ? buffer.remaining() : Math.min(buffer.remaining(), MAX_HEAP_PIECE_BYTES);
+            return buffer.slice(buffer.position(), length);
+        }
+
         @Override
         public int read(ByteBuffer target, long position) throws IOException {
             boolean interrupted = Thread.interrupted();
             try {
                 int total = 0;
                 while (target.hasRemaining()) {
-                    int count = channel.read(target, position + total);
+                    int count = channel.read(piece(target), position + total);
                     if (count < 0) {
                         break;
                     }
+                    target.position(target.position() + count);
                     total += count;
                 }
                 return total;
@@ -360,7 +372,9 @@ public final class FileDisk implements Disk {
             try {
                 long next = position;
                 while (source.hasRemaining()) {
-                    next += channel.write(source, next);
+                    int count = channel.write(piece(source), next);
+                    source.position(source.position() + count);
+                    next += count;
                 }
             } catch (ClosedByInterruptException e) {
                 throw closed(e);

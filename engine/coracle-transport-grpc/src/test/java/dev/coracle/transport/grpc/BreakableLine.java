@@ -21,10 +21,13 @@ public final class BreakableLine implements AutoCloseable {
     private final List<Socket> open = new ArrayList<>();
 
     /** Whether connections without gRPC end at once, as at a proxy that knows HTTP/2 alone. */
-    public volatile boolean onlyGrpc;
+    private final boolean onlyGrpc;
 
     /** How many connections without gRPC were begun. */
     public final AtomicInteger framed = new AtomicInteger();
+
+    /** How many other connections were begun. */
+    public final AtomicInteger unframed = new AtomicInteger();
 
     private long limit;
 
@@ -120,6 +123,8 @@ public final class BreakableLine implements AutoCloseable {
                     from.close();
                     break;
                 }
+            } else if (begins) {
+                unframed.incrementAndGet();
             }
             begins = false;
             if (limited) {

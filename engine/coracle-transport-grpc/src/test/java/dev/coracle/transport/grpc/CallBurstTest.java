@@ -8,12 +8,14 @@ import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.transport.grpc.internal.endpoint.GrpcTransport;
 import io.grpc.InsecureChannelCredentials;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -22,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A client makes more calls at once than gRPC may carry unconfirmed, before it has a connection with frames. */
+/** A client makes many calls before it has a connection. */
 @Timeout(120)
 @Tag("slow")
 @Tag("jdk")
@@ -71,23 +73,40 @@ class CallBurstTest {
     }
 
     @Test
-    void aSilentNodeIsNotSentMoreAndClosingEndsTheRest() throws Exception {
-        try (GrpcTransport node = node();
-                BreakableLine line = new BreakableLine(node.boundAddress(), Long.MAX_VALUE, true)) {
-            List<CompletableFuture<byte[]>> calls;
-            try (GrpcClient client = client()) {
-                var unused = burst(client, line.address(), 1);
-                RecordingInbound.next(answers);
-                line.forget();
-                calls = burst(client, line.address(), CALLS - 2);
-
+    void requestsThatWaitForASilentNodeAreNeverSent() throws Exception {
+        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            String address = "127.0.0.1:" + silent.getLocalPort();
+            GrpcClient client = client();
+            var calls = burst(client, address, CALLS - 1);
+            try (Socket socket = silent.accept()) {
                 assertFails(
-                                client.call(line.address(), 0, new byte[0], Duration.ofMillis(500)),
+                                client.call(address, 0, new byte[0], Duration.ofMillis(50)),
                                 CallException.Kind.DEADLINE,
-                                "no answer in time")
+                                address)
                         .returns(false, CallException::mayHaveArrived);
+                client.close();
+
+                calls.forEach(call -> assertFails(call, CallException.Kind.UNREACHABLE, address)
+                        .returns(false, CallException::mayHaveArrived));
+                assertThat(socket.getInputStream().readAllBytes())
+                        .as("the greeting")
+                        .hasSizeLessThan(32);
             }
-            calls.forEach(call -> assertThat(call).failsWithin(LONG).withThrowableOfType(ExecutionException.class));
+        }
+    }
+
+    @Test
+    void requestsToAClosedPortFailAsNotSent() throws Exception {
+        String address;
+        try (GrpcTransport node = node()) {
+            address = node.boundAddress();
+        }
+        try (GrpcClient client = client()) {
+            for (int round = 0; round < 5; round++) {
+                burst(client, address, 100)
+                        .forEach(call -> assertFails(call, CallException.Kind.UNREACHABLE, "Connection refused")
+                                .returns(false, CallException::mayHaveArrived));
+            }
         }
     }
 }

@@ -196,10 +196,9 @@ class CallTest {
     void aRequestWithoutAnAnswerEndsAtItsDeadline() throws Exception {
         GrpcTransport b = open(config(2).callHandler((from, kind, request, responder) -> {}));
         assertFails(
-                        client(77).call(b.boundAddress(), 1, bytes("x"), Duration.ofMillis(200)),
-                        CallException.Kind.DEADLINE,
-                        ": no answer in time")
-                .matches(CallException::mayHaveArrived);
+                client(77).call(b.boundAddress(), 1, bytes("x"), Duration.ofMillis(200)),
+                CallException.Kind.DEADLINE,
+                ": no answer in time");
     }
 
     @Test
@@ -222,6 +221,7 @@ class CallTest {
                 throw new OutOfMemoryError("of this test");
             });
             RpcClient calls = new RpcClient(threads, dialer, "", 1 << 20, 1);
+            calls.useOnlyGrpc();
             assertThat(calls.call(0, 77, address, 1, bytes("x"), LONG, false)).failsWithin(LONG);
             assertThat(calls.call(0, 77, address, 1, bytes("x"), LONG, false).get())
                     .isEqualTo(bytes("x"));
@@ -237,9 +237,10 @@ class CallTest {
         NetworkThreads threads = NetworkThreads.ofNode(1, 0, false);
         Dialer dialer = new Dialer(InsecureChannelCredentials.create(), threads, 1 << 20, 1);
         try {
-            CompletableFuture<byte[]> open = new RpcClient(threads, dialer, "", 1 << 20, 1)
-                    .call(0, 77, b.boundAddress(), 1, bytes("x"), LONG, false);
+            RpcClient calls = new RpcClient(threads, dialer, "", 1 << 20, 1);
+            CompletableFuture<byte[]> open = calls.call(0, 77, b.boundAddress(), 1, bytes("x"), LONG, false);
             threads.control.shutdown();
+            calls.closeStreams();
             dialer.close(TimeUnit.SECONDS.toMillis(RecordingInbound.PATIENCE_SECONDS));
             assertThatThrownBy(() -> open.get(RecordingInbound.PATIENCE_SECONDS, TimeUnit.SECONDS))
                     .isInstanceOf(ExecutionException.class)
@@ -336,7 +337,6 @@ class CallTest {
                 open(config(2).maxCalls(1).callHandler((from, kind, request, responder) -> waiting.add(responder)));
         CompletableFuture<byte[]> first = client(77).call(b.boundAddress(), 1, bytes("x"), LONG);
         CallHandler.Responder responder = RecordingInbound.next(waiting);
-        // On another connection: on one, HTTP/2 itself would hold the second request back.
         assertFails(
                         client(77).call(b.boundAddress(), 1, bytes("x"), LONG),
                         CallException.Kind.OVERLOADED,

@@ -93,20 +93,16 @@ class FramedCallsTest {
         return node;
     }
 
-    /** A client that has found out that the node takes frames. */
+    /** Returns a client that is connected to the node. */
     private GrpcClient client(String address) throws Exception {
         GrpcClient client = GrpcClient.open(GrpcTransportTest.CLUSTER, InsecureChannelCredentials.create());
         opened.add(client);
-        untilFramed(client, address);
+        connect(client, address);
         return client;
     }
 
-    private static void untilFramed(GrpcClient client, String address) throws Exception {
-        long end = System.nanoTime() + LONG.toNanos();
-        while (!client.calls.usesFrames(address)) {
-            assertThat(System.nanoTime()).as("frames are used in time").isLessThan(end);
-            client.call(address, ECHO, new byte[0], LONG).get();
-        }
+    private static void connect(GrpcClient client, String address) throws Exception {
+        client.call(address, ECHO, new byte[0], LONG).get();
     }
 
     private CompletableFuture<byte[]> call(
@@ -142,7 +138,6 @@ class FramedCallsTest {
         for (int i = 0; i < 400; i++) {
             assertThat(calls.get(i).get()).as("answer " + i).hasSize(i * (i % 40 == 0 ? 60 : 3));
         }
-        assertThat(client.calls.usesFrames(address)).isTrue();
     }
 
     @Test
@@ -201,11 +196,9 @@ class FramedCallsTest {
         });
         heldUp.get();
 
-        byte[] tooLargeForFrames = new byte[CallPart.FRAME_BYTES];
-        assertFails(
-                call(client, address, ECHO, tooLargeForFrames, Duration.ofMillis(100)),
-                CallException.Kind.DEADLINE,
-                "no answer in time");
+        assertThat(call(client, address, ECHO, new byte[CallPart.FRAME_BYTES], LONG)
+                        .get())
+                .hasSize(CallPart.FRAME_BYTES);
         assertThat(call(client, address, ECHO, bytes("x"), LONG).get()).isEqualTo(bytes("x"));
 
         unblocked.complete(new byte[0]);
@@ -262,7 +255,6 @@ class FramedCallsTest {
                         CallException.Kind.UNREACHABLE,
                         "is more than the limit of")
                 .matches(CallException::mayHaveArrived);
-        assertThat(client.calls.usesFrames(address)).isTrue();
     }
 
     @Test
@@ -273,7 +265,7 @@ class FramedCallsTest {
                 .chunkBytes(MAX_FRAME_BYTES / 4)
                 .build());
         opened.add(caller);
-        untilFramed(caller.client(), address);
+        connect(caller.client(), address);
         CompletableFuture<byte[]> other = call(caller.client(), address, WAIT, bytes("x"), LONG);
         assertFails(
                         call(caller.client(), address, ANSWER_MUCH, bytes("x"), LONG),
@@ -319,7 +311,7 @@ class FramedCallsTest {
                         CallException.Kind.DEADLINE,
                         ": no answer in time")
                 .matches(CallException::mayHaveArrived);
-        untilFramed(client, address);
+        connect(client, address);
         RecordingInbound.next(waiting).answer(bytes("y"));
         assertThat(other.get()).as("what was under way on the old connection").isEqualTo(bytes("y"));
     }
@@ -347,7 +339,7 @@ class FramedCallsTest {
                 .maxCalls(2)
                 .build());
         opened.add(caller);
-        untilFramed(caller.client(), address);
+        connect(caller.client(), address);
         for (int i = 0; i < 10; i++) {
             assertThat(call(caller.client(), address, FORGET, bytes("x"), LONG).cancel(false))
                     .isTrue();
@@ -379,7 +371,7 @@ class FramedCallsTest {
         node.close();
         assertFails(call, CallException.Kind.UNREACHABLE, address).matches(CallException::mayHaveArrived);
         node(address);
-        untilFramed(client, address);
+        connect(client, address);
     }
 
     @Test
@@ -404,22 +396,22 @@ class FramedCallsTest {
                 call(client, address, FORGET, bytes("x"), Duration.ofMillis(50)),
                 CallException.Kind.DEADLINE,
                 ": no answer in time");
-        untilFramed(client, address);
+        connect(client, address);
         client.close();
         assertThat(call).failsWithin(LONG);
     }
 
     @Test
-    void whereOnlyGrpcPassesItIsKept() throws Exception {
+    void requestsToANodeThatClosesFrameConnectionsUseGrpc() throws Exception {
         BreakableLine line = new BreakableLine(node("127.0.0.1:0").boundAddress(), Long.MAX_VALUE, true);
         opened.add(line);
         GrpcClient client = GrpcClient.open(GrpcTransportTest.CLUSTER, InsecureChannelCredentials.create());
         opened.add(client);
-        for (int i = 0; i < 50; i++) {
+        for (int i = 0; i < 5; i++) {
             assertThat(call(client, line.address(), ECHO, bytes("x"), LONG).get())
                     .isEqualTo(bytes("x"));
         }
-        assertThat(client.calls.usesFrames(line.address())).isFalse();
+        assertThat(line.unframed).hasValue(1);
     }
 
     @Test
@@ -428,15 +420,19 @@ class FramedCallsTest {
         opened.add(line);
         GrpcClient client = GrpcClient.open(GrpcTransportTest.CLUSTER, InsecureChannelCredentials.create());
         opened.add(client);
-        untilFramed(client, line.address());
+        connect(client, line.address());
+
+        byte[] large = new byte[CallPart.FRAME_BYTES];
+        call(client, line.address(), ECHO, large, LONG).get();
 
         line.forget();
-        while (client.calls.usesFrames(line.address())) {
+        while (line.framed.get() == 2) {
             assertThat(call(client, line.address(), FORGET, bytes("x"), Duration.ofMillis(50)))
                     .failsWithin(LONG);
         }
 
-        assertThat(call(client, line.address(), ECHO, bytes("x"), LONG).get()).isEqualTo(bytes("x"));
+        assertThat(call(client, line.address(), ECHO, large, LONG).get()).isEqualTo(large);
+        assertThat(line.unframed).hasValue(0);
     }
 
     /** Whoever damages its requests gets an end, and everybody else goes on. */
@@ -467,6 +463,5 @@ class FramedCallsTest {
             }
         }
         assertThat(call(client, address, ECHO, bytes("x"), LONG).get()).isEqualTo(bytes("x"));
-        assertThat(client.calls.usesFrames(address)).isTrue();
     }
 }

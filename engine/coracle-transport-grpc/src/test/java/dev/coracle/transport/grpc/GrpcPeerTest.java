@@ -233,7 +233,7 @@ class GrpcPeerTest {
     void anAcceptedStreamTellsTheIncarnationAndShowsSignsOfLife() throws Exception {
         GrpcTransport transport = open(config(1).silenceTimeout(Duration.ofMillis(200)), inbound);
         RawPeer peer = peer(transport, GrpcMethods.MESSAGES).send(hello(handshake()));
-        assertThat(peer.answer()).isEqualTo(new HandshakeReply(Verdict.ACCEPTED, 1001, HandshakeReply.SNAPSHOTS));
+        assertThat(peer.answer()).isEqualTo(new HandshakeReply(Verdict.ACCEPTED, 1001, HandshakeReply.ALL_FRAMES));
         assertThat(peer.answer().verdict()).isEqualTo(Verdict.ACCEPTED);
         assertThat(peer.answer().verdict()).isEqualTo(Verdict.ACCEPTED);
     }

@@ -7,6 +7,7 @@ import dev.coracle.contracts.MemorySnapshotStore;
 import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Bytes;
+import dev.coracle.testsupport.Await;
 import dev.coracle.transport.grpc.internal.endpoint.GrpcTransport;
 import dev.coracle.transport.grpc.internal.endpoint.GrpcTransportConfig;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
@@ -16,6 +17,7 @@ import dev.coracle.transport.grpc.internal.spi.CallHandler;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
 import io.grpc.InsecureChannelCredentials;
+import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -31,6 +33,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A node with too many callers, too many waiting answers, or blocked threads. */
@@ -113,11 +116,9 @@ class LimitsTest {
 
     private static GrpcClient connected(GrpcClient client, String address, boolean frames) throws Exception {
         if (!frames) {
-            client.calls.closeStreams();
+            client.calls.useOnlyGrpc();
         }
-        do {
-            client.call(address, ECHO, NOTHING, LONG).get();
-        } while (frames && !client.calls.usesFrames(address));
+        client.call(address, ECHO, NOTHING, LONG).get();
         return client;
     }
 
@@ -135,7 +136,12 @@ class LimitsTest {
         Socket socket = socket(address);
         socket.getOutputStream().write(FrameConnection.CALLS);
         send(socket, CallPart.request(16 << 20, NOTHING));
-        assertThat(socket.getInputStream().read()).isZero();
+        send(socket, CallPart.request(1, CallRequest.CODEC.encode(new CallRequest(0, 0, ECHO, Bytes.EMPTY))));
+        DataInputStream in = new DataInputStream(socket.getInputStream());
+        for (int i = 0; i < 2; i++) {
+            assertThat(in.read()).isZero();
+            in.skipNBytes(in.readInt());
+        }
         return socket;
     }
 
@@ -173,7 +179,6 @@ class LimitsTest {
             socket(address);
         }
         GrpcClient late = client();
-        late.calls.closeStreams();
         assertOverloaded(late.call(address, COMMAND, NOTHING, LONG), "more client connections");
         assertThat(commands).hasValue(0);
         assertThat(late.call(address, JOIN, NOTHING, LONG)).succeedsWithin(LONG);
@@ -201,14 +206,14 @@ class LimitsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {20_000, 3 << 20}) // In a frame, and over gRPC.
-    void requestsBeyondTheByteLimitAreRefusedAndNotExecuted(int size) throws Exception {
+    @CsvSource({"20000, true", "3000000, true", "3000000, false"})
+    void requestsBeyondTheByteLimitAreRefusedAndNotExecuted(int size, boolean frames) throws Exception {
         GrpcTransportConfig config = config(2).build();
         config.settings.requestBudget = new RequestMemoryLimiter(10_000);
         GrpcTransport node = keep(GrpcTransport.bind(config));
         node.start(inbound);
         String address = node.boundAddress();
-        GrpcClient client = connected(client(), address, true);
+        GrpcClient client = connected(client(), address, frames);
         var unused = client.call(address, WAIT, new byte[size], LONG);
         CallHandler.Responder first = RecordingInbound.next(waiting);
 
@@ -218,6 +223,23 @@ class LimitsTest {
         assertThat(client().call(address, ECHO, new byte[1_000], LONG)).succeedsWithin(LONG);
         first.answer(NOTHING);
         untilServed(client, address, new byte[size]);
+        assertThat(commands).hasValue(1);
+    }
+
+    @Test
+    void aLargeRequestCountsFromItsFirstByteUntilItsConnectionCloses() throws Exception {
+        GrpcTransportConfig config = config(2).build();
+        RequestMemoryLimiter budget = new RequestMemoryLimiter(10_000);
+        config.settings.requestBudget = budget;
+        String address = keep(GrpcTransport.bind(config)).boundAddress();
+        Socket slow = framedSocket(address);
+        slow.getOutputStream().write(new byte[] {0, 0, 16, 0, 0, 1});
+        Await.until(() -> budget.freeBytes() < 0);
+
+        assertOverloaded(client().call(address, COMMAND, LARGE, LONG), "bytes of requests");
+        slow.close();
+        Await.until(() -> budget.freeBytes() == budget.maxBytes());
+        assertThat(client().call(address, COMMAND, LARGE, LONG)).succeedsWithin(LONG);
         assertThat(commands).hasValue(1);
     }
 
@@ -280,9 +302,8 @@ class LimitsTest {
         String address = node(config(2)).boundAddress();
         GrpcTransport node = node(config(1));
         connected(node.client(), address, frames);
-        GrpcClient client = client();
         for (int i = 0; i < 4; i++) {
-            var unused = client.call(node.boundAddress(), BLOCK, NOTHING, LONG);
+            var unused = client().call(node.boundAddress(), BLOCK, NOTHING, LONG);
             RecordingInbound.next(waiting);
         }
         for (int i = 0; i < 4; i++) {
@@ -298,7 +319,6 @@ class LimitsTest {
         for (int kind : new int[] {ECHO, WAIT}) {
             assertFails(node.call(address, kind, NOTHING, Duration.ofMillis(50)), CallException.Kind.DEADLINE, address);
         }
-        client.close();
         node.close();
         assertThat(patient.handle((answer, failure) -> failure))
                 .succeedsWithin(LONG)

@@ -1,7 +1,6 @@
 package dev.coracle.transport.grpc;
 
 import dev.coracle.contracts.RecordingInbound;
-import dev.coracle.node.transport.HostPort;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
@@ -14,8 +13,6 @@ import io.grpc.ClientCall;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import java.net.InetSocketAddress;
-import java.net.SocketAddress;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Function;
@@ -53,10 +50,8 @@ public final class RawPeer implements AutoCloseable {
 
     /** One that sends frames without gRPC. */
     public static RawPeer framed(String address) {
-        HostPort target = HostPort.parse(address, "address");
-        SocketAddress socket = new InetSocketAddress(target.host(), target.port());
         return new RawPeer(
-                dialer -> dialer.newFramedCall(socket, address, FrameConnection.PREFACE, 64 << 20, Runnable::run));
+                dialer -> dialer.newFramedCall(address, null, FrameConnection.PREFACE, 64 << 20, Runnable::run));
     }
 
     public RawPeer send(LazilySerializedPayload payload) {

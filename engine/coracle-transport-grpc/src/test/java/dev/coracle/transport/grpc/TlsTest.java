@@ -25,6 +25,7 @@ import dev.coracle.transport.grpc.internal.spi.TransportListener;
 import dev.coracle.transport.grpc.internal.spi.Verdict;
 import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import io.grpc.ChannelCredentials;
+import io.grpc.ChoiceChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ServerCredentials;
 import io.grpc.TlsChannelCredentials;
@@ -39,7 +40,9 @@ import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -255,13 +258,21 @@ class TlsTest {
         assertThat(receiving.next()).isEqualTo(message);
         byte[] request = {1, 2};
         Duration patience = Duration.ofSeconds(RecordingInbound.PATIENCE_SECONDS);
-        long end = System.nanoTime() + patience.toNanos();
-        boolean framed = false;
-        while (!framed) {
-            assertThat(System.nanoTime()).as("requests leave in frames in time").isLessThan(end);
-            framed = a.client().calls.usesFrames(b.boundAddress());
-            assertThat(a.call(b.boundAddress(), 0, request, patience).get()).isEqualTo(request);
-        }
+        assertThat(a.call(line.address(), 0, request, patience).get()).isEqualTo(request);
+        byte[] large = new byte[5 << 20];
+        new Random(1).nextBytes(large);
+        assertThat(Arrays.equals(a.call(line.address(), 0, large, patience).get(), large))
+                .isTrue();
+        assertThat(line.framed).hasValue(3);
+        assertThat(line.unframed).hasValue(0);
+    }
+
+    @Test
+    void credentialsThatOnlyGrpcCanUseAreRefused() throws Exception {
+        ChannelCredentials choice = ChoiceChannelCredentials.create(channel(1));
+        assertThatThrownBy(() -> GrpcClient.open(0, choice))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContainingAll("ChoiceChannelCredentials", "TlsFiles", "TlsManagers");
     }
 
     @Test

@@ -72,8 +72,8 @@ public final class GrpcNetworkFactory implements World.Networks {
                 .callHandler(binding.callHandler());
         // With few processors, use only one thread, because a second would add nothing but the cost of waking it.
         int threads = Runtime.getRuntime().availableProcessors() > 2 ? 2 : 1;
-        // Use a fixed number of threads, because older clients fall back to thousands of concurrent gRPC calls when
-        // they lose their streaming connection.
+        // Use a fixed number of threads, because clients of the previous release make hundreds of concurrent gRPC
+        // calls when they lose their frame connection.
         config.grpcThreads(binding.dialect() == Dialect.NATIVE ? threads : 0);
         if (host) {
             // Keep each send queue small relative to the heap. If the receiving host stops reading, hundreds of groups

@@ -20,7 +20,7 @@ public final class ClientConnectionState {
             watches = new ConcurrencyLimiter(limits.watches());
             callRequests = new RequestMemoryBudget(limits.bufferedBytes());
             streamRequests = new RequestMemoryBudget(limits.bufferedBytes());
-            responses = new ResponseMemoryBudget(2 * limits.bufferedBytes());
+            responses = new ResponseMemoryBudget(2 * limits.responseBytes());
         }
     }
 

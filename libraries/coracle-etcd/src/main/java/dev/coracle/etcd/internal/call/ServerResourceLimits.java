@@ -1,6 +1,7 @@
 package dev.coracle.etcd.internal.call;
 
 import dev.coracle.node.transport.FileDescriptorCounter;
+import io.netty.util.internal.PlatformDependent;
 
 /**
  * The resource limits of one server. Requests beyond a limit are refused immediately.
@@ -41,8 +42,11 @@ public record ServerResourceLimits(int connections, int calls, int streams, int 
                 heapBytes / 8);
     }
 
-    /** Returns the maximum total size of the entries or events in one response. */
+    /**
+     * Returns the maximum total size of the entries or events in one response. gRPC keeps a response in direct memory
+     * until it has been sent, so the responses of all clients may use half of that memory.
+     */
     public long responseBytes() {
-        return Math.min(1 << 30, bufferedBytes);
+        return Math.min(Math.min(1 << 30, bufferedBytes), PlatformDependent.maxDirectMemory() / 4);
     }
 }

@@ -7,13 +7,16 @@ import dev.coracle.transport.grpc.internal.wire.CallRequest;
 import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
 import dev.coracle.transport.grpc.internal.wire.RequestBatchCodec;
 import io.grpc.Status;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -71,7 +74,7 @@ public final class OutgoingCalls {
      * The maximum size of a bundle (a batch of requests), in bytes. A larger bundle would not be more efficient, and
      * would keep the sender and the receiver from working in parallel.
      */
-    private static final int MAX_BUNDLE_BYTES = 128 << 10;
+    public static final int MAX_BUNDLE_BYTES = 128 << 10;
 
     /**
      * The minimum interval between deadline checks. Each check visits every request, so nearby deadlines share one
@@ -109,8 +112,8 @@ public final class OutgoingCalls {
 
     private final RequestSendWindow window = new RequestSendWindow();
 
-    /** The maximum size of a batch of requests (a bundle) in bytes, or 0 if the remote node accepts no bundles. */
-    private int maxBundleBytes;
+    /** The maximum size of a batch of requests (a bundle) in bytes. */
+    private int maxBundleBytes = CallPart.FRAME_BYTES;
 
     private long lastNumber;
     private boolean lastWasBundle;
@@ -157,10 +160,7 @@ public final class OutgoingCalls {
         return OutgoingRequest.maxBytes(request);
     }
 
-    /**
-     * Enables sending requests in batches (bundles). Called when the remote node has announced that it accepts bundles
-     * of up to {@code maxFrameBytes}.
-     */
+    /** Records that the remote node accepts bundles of up to {@code maxFrameBytes}. */
     public synchronized void allowBundles(long maxFrameBytes) {
         maxBundleBytes = (int) Math.max(CallPart.FRAME_BYTES, Math.min(maxFrameBytes, MAX_BUNDLE_BYTES));
     }
@@ -168,7 +168,7 @@ public final class OutgoingCalls {
     // ---- sending
 
     /**
-     * Sends a request, whose size must not exceed {@link CallPart#FRAME_BYTES}.
+     * Sends a request. One that exceeds {@link CallPart#FRAME_BYTES} gets a frame of its own.
      *
      * @param inBundle whether the request may be delayed so that it can be sent in a batch with others
      * @return the future of the response, which the caller may cancel, or null if the connection has been closed
@@ -185,7 +185,7 @@ public final class OutgoingCalls {
             call = new OutgoingRequest(
                     request, nowNanos + Math.min(timeoutNanos, Long.MAX_VALUE / 4), receivedFrames, onCallEnded);
             checkBy(call.deadlineNanos, nowNanos);
-            (inBundle && maxBundleBytes > 0 ? bundled : plain).add(call);
+            (inBundle ? bundled : plain).add(call);
             alone = size.incrementAndGet() == 1 && !batched;
             due = !sending && nextQueue(nowNanos) != null;
         }
@@ -426,17 +426,38 @@ public final class OutgoingCalls {
 
     /** Fails the requests that have no reply, because the connection has ended, and refuses further ones. */
     public void failAll(String reason) {
-        List<OutgoingRequest> unanswered = new ArrayList<>();
-        synchronized (this) {
-            closed = true;
-            forEach(call -> {
-                if (!call.replied) {
-                    unanswered.add(call);
-                }
-            });
+        failAll(Status.UNAVAILABLE.withDescription(reason));
+    }
+
+    /** Fails the requests that have no reply with the given status, and refuses further ones. */
+    public void failAll(Status status) {
+        closeAndTakeUnanswered().forEach(call -> fail(call, status));
+    }
+
+    /**
+     * Passes the requests, none of which has been sent, to another sender with their remaining timeouts. Refuses further
+     * requests.
+     */
+    public void handOver(BiFunction<CallRequest, Duration, CompletableFuture<byte[]>> sender) {
+        for (OutgoingRequest call : closeAndTakeUnanswered()) {
+            if (call.maybeMarkSent(null, 0)) {
+                Duration left = Duration.ofNanos(call.deadlineNanos - timers.nanoTime());
+                var unused = sender.apply(Objects.requireNonNull(call.request), left)
+                        .handle((reply, failure) ->
+                                failure == null ? call.complete(reply) : call.completeExceptionally(failure));
+            }
         }
-        Status status = Status.UNAVAILABLE.withDescription(reason);
-        unanswered.forEach(call -> fail(call, status));
+    }
+
+    private synchronized List<OutgoingRequest> closeAndTakeUnanswered() {
+        closed = true;
+        List<OutgoingRequest> unanswered = new ArrayList<>();
+        forEach(call -> {
+            if (!call.replied) {
+                unanswered.add(call);
+            }
+        });
+        return unanswered;
     }
 
     /** Fails a request. Returns false if it had already ended. */

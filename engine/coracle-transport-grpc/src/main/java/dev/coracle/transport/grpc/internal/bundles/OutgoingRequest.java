@@ -82,7 +82,7 @@ final class OutgoingRequest extends CompletableFuture<byte[]> {
     }
 
     /** Marks the request as sent, just before it is written. Returns false if the request must no longer be sent. */
-    boolean maybeMarkSent(SentRequestBatch sentIn, int at) {
+    boolean maybeMarkSent(@Nullable SentRequestBatch sentIn, int at) {
         frame = sentIn;
         position = at;
         return STATE.compareAndSet(this, QUEUED, SENT);

@@ -3,10 +3,11 @@ package dev.coracle.transport.grpc.internal.calls;
 import dev.coracle.codec.CodecException;
 import dev.coracle.transport.grpc.internal.bundles.BatchResponseCollector;
 import dev.coracle.transport.grpc.internal.bundles.ConnectionScheduler;
+import dev.coracle.transport.grpc.internal.bundles.OutgoingCalls;
+import dev.coracle.transport.grpc.internal.frames.FramedServerCall;
 import dev.coracle.transport.grpc.internal.port.AcceptedConnection;
 import dev.coracle.transport.grpc.internal.spi.Connection;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
-import dev.coracle.transport.grpc.internal.support.ProgressWatchdog;
 import dev.coracle.transport.grpc.internal.support.SingleThreadScheduler;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
@@ -14,11 +15,15 @@ import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,15 +31,20 @@ import org.jspecify.annotations.Nullable;
  * Responses to a bundle (a batch of requests) are sent together, and all other responses are sent as soon as they are
  * ready. For backpressure, the next frame is read only after all requests of the current frame have been dispatched,
  * and only while the caller keeps reading the responses.
+ *
+ * <p>A frame that is larger than a bundle contains one request, and counts toward the memory limit for requests as soon
+ * as it begins to arrive. If it does not fit, the request is refused without being stored.
  */
-public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
-    /**
-     * The time after which an idle connection is closed. Callers close their idle connections sooner, so this timeout
-     * affects only callers that have disappeared.
-     */
-    private static final Duration MAX_IDLE = Duration.ofMinutes(5);
+public final class IncomingCallStream extends ServerCall.Listener<byte[]> implements FramedServerCall.MessageLimiter {
+    /** The interval between checks for silence. A connection is closed if a large request stalls for this long. */
+    private static final Duration SILENCE_PERIOD = Duration.ofSeconds(30);
 
-    private final SingleThreadScheduler scheduler;
+    /**
+     * The number of silent periods after which an idle connection is closed. Callers close their idle connections
+     * sooner, so this affects only callers that have disappeared.
+     */
+    private static final int MAX_IDLE_PERIODS = 10;
+
     private final NetworkThreads threads;
     private final RequestDispatcher dispatcher;
     private final RpcService service;
@@ -49,7 +59,13 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
     /** Whether reading is paused until the caller has consumed more replies. */
     private final AtomicBoolean paused = new AtomicBoolean();
 
-    private volatile ProgressWatchdog idle;
+    /** The memory that is reserved for large frames that have not been delivered yet. */
+    private final AtomicLong reservedBytes = new AtomicLong();
+
+    private final Future<?> silenceChecks;
+
+    /** The number of checks for silence since bytes last arrived. */
+    private final AtomicInteger silentChecks = new AtomicInteger();
 
     /** The largest frame that the caller accepts; 0 until its first frame has arrived. */
     private volatile long callerFrameLimit;
@@ -62,7 +78,6 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
             RpcService service,
             int maxFrameBytes,
             ServerCall<byte[], LazilySerializedPayload> call) {
-        this.scheduler = scheduler;
         this.threads = threads;
         this.dispatcher = dispatcher;
         this.service = service;
@@ -71,25 +86,55 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
         this.call = call;
         // Treat a canceled call as writable, so that its queued replies are drained and their memory is freed.
         replies = new ResponseBatcher(threads.control, () -> call.isReady() || call.isCancelled(), this::send);
-        idle = newWatchdog();
+        long seconds = SILENCE_PERIOD.toSeconds();
+        silenceChecks = scheduler.scheduleWithFixedDelay(this::checkSilence, seconds, seconds, TimeUnit.SECONDS);
         call.request(1);
     }
 
-    private ProgressWatchdog newWatchdog() {
-        return new ProgressWatchdog(scheduler, MAX_IDLE, this::onIdle);
-    }
-
-    private void onIdle() {
-        if (pending.get() > 0) {
-            idle = newWatchdog();
-        } else {
+    private void checkSilence() {
+        int silentPeriods = silentChecks.getAndIncrement();
+        boolean stalled = silentPeriods > 0 && reservedBytes.get() > 0;
+        if (stalled || (silentPeriods >= MAX_IDLE_PERIODS && pending.get() == 0)) {
             call.close(Status.UNAVAILABLE.withDescription("the connection was idle"), new Metadata());
         }
     }
 
     @Override
+    public void onBytes() {
+        silentChecks.lazySet(0);
+    }
+
+    private static int reservation(int frameBytes) {
+        return frameBytes > OutgoingCalls.MAX_BUNDLE_BYTES ? frameBytes : 0;
+    }
+
+    @Override
+    public boolean admit(int frameBytes) {
+        int bytes = reservation(frameBytes);
+        if (bytes == 0) {
+            return true;
+        }
+        if (!dispatcher.budget.add(bytes, bytes)) {
+            dispatcher.budget.release(bytes);
+            return false;
+        }
+        reservedBytes.addAndGet(bytes);
+        return true;
+    }
+
+    @Override
+    public void onSkipped(byte[] head) {
+        try {
+            CallPart refusal =
+                    CallPart.reply(CallPart.firstNumberIn(head), RequestDispatcher.TOO_MANY_BYTES, true, null);
+            dispatch(null, 0, () -> replies.send(List.of(refusal), true));
+        } catch (IOException e) {
+            call.close(Status.INVALID_ARGUMENT.withDescription(e.getMessage()), new Metadata());
+        }
+    }
+
+    @Override
     public void onMessage(byte[] frame) {
-        idle.progressed();
         try {
             List<CallPart> parts = CallPart.CODEC.decode(frame);
             if (callerFrameLimit == 0) {
@@ -100,13 +145,26 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
                 dispatch(
                         service.neverBlocks(bundle) ? null : threads.handlers,
                         bundle.size(),
-                        () -> dispatchBundle(firstNumber, bundle));
+                        afterRelease(frame.length, () -> dispatchBundle(firstNumber, bundle)));
             } else {
-                dispatch(threads.handlers, parts.size(), () -> dispatchParts(parts));
+                dispatch(threads.handlers, parts.size(), afterRelease(frame.length, () -> dispatchParts(parts)));
             }
         } catch (CodecException e) {
             call.close(Status.INVALID_ARGUMENT.withDescription(e.getMessage()), new Metadata());
         }
+    }
+
+    /** Returns a task that ends the frame's reservation, and then dispatches its requests, which are counted anew. */
+    private Runnable afterRelease(int frameBytes, Runnable dispatch) {
+        int bytes = reservation(frameBytes);
+        if (bytes == 0) {
+            return dispatch;
+        }
+        reservedBytes.addAndGet(-bytes);
+        return () -> {
+            dispatcher.budget.release(bytes);
+            dispatch.run();
+        };
     }
 
     private void greet(List<CallPart> parts) throws CodecException {
@@ -227,7 +285,8 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
 
     @Override
     public void onComplete() {
-        idle.stop();
+        silenceChecks.cancel(false);
+        dispatcher.budget.release(reservedBytes.getAndSet(0));
         replies.resume();
     }
 

@@ -7,11 +7,13 @@ import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.frames.FramedClientCall;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.support.ProgressWatchdog;
+import dev.coracle.transport.grpc.internal.tls.TlsFailureMessages;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
 import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import io.grpc.ClientCall;
+import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.net.SocketAddress;
@@ -19,31 +21,33 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client side of a connection that sends requests to one node in Coracle's own protocol, many per frame. Until the
- * node has accepted this stream, the client sends its requests through gRPC. A stream that failed or became idle is
- * never reused.
+ * The client side of a frame connection that sends requests to one node, many per frame. Requests wait until the node
+ * has responded to the greeting, so they have certainly not been sent if the connection cannot be opened. A stream that
+ * failed or became idle is never reused.
  */
 final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements OutgoingCalls.Link {
-    /** The delay before a new stream is tried, if the node did not accept this one. */
-    private static final long RETRY_SECONDS = 10;
+    /** Handles the events of a client's streams. */
+    interface Owner {
+        /** Called once for each request that {@link #call} has accepted, when that request ends. */
+        void onCallEnded();
+
+        void onOpened(String address, @Nullable SocketAddress remote);
+
+        /** Sends a request through gRPC, because the node has closed the connection without a greeting. */
+        CompletableFuture<byte[]> callByGrpc(String address, CallRequest request, Duration timeout);
+    }
 
     private static final Duration MAX_IDLE = Duration.ofMinutes(1);
+    private static final long GREETING_MILLIS = 10_000;
 
-    /**
-     * The states of the stream, in the order in which it passes through them. The stream accepts new requests only in
-     * state {@code OPEN}.
-     */
-    private enum State {
-        OPENING,
-        OPEN,
-        /** The stream accepts no new requests, but pending requests may still get their responses. */
-        RETIRED,
-        ENDED
-    }
+    // The backoff is short, because requests wait for it, and a failover waits for them.
+    private static final long FIRST_BACKOFF_MILLIS = 5;
+    private static final long MAX_BACKOFF_MILLIS = 80;
 
     private final NetworkThreads threads;
     private final Dialer dialer;
@@ -51,76 +55,94 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
     private final long generation;
     private final FramedClientCall call;
     private final int maxFrameBytes;
-    private final Runnable onCallEnded;
+    private final Owner owner;
     private final OutgoingCalls calls;
     private final SendBatchingDelay filler = new SendBatchingDelay();
-
-    private volatile State state = State.OPENING;
-
-    /** Whether the client may open a new stream to the node in place of this one. */
-    private volatile boolean replaceable;
-
     private final ProgressWatchdog idle;
+    private final AtomicBoolean ended = new AtomicBoolean();
+
+    /** The delay before the next stream to the same address connects, if this one cannot be opened. */
+    private final long backoffMillis;
+
+    /** The time before which the next stream must not connect, or null if it need not wait. */
+    private volatile @Nullable Deadline retry;
+
+    private volatile boolean greeted;
+
+    /** Whether the stream accepts no new requests. Pending requests may still get their responses. */
+    private volatile boolean retired;
 
     /**
-     * Creates a stream, which connects in {@link #begin}.
+     * Creates a stream, which connects after the backoff of its predecessor.
      *
-     * @param onCallEnded runs once for each request that {@link #call} has accepted, when that request ends
+     * @throws IllegalArgumentException if the address is not {@code host:port}
      */
     OutgoingCallStream(
             NetworkThreads threads,
             Dialer dialer,
             String address,
-            SocketAddress remote,
             int maxFrameBytes,
-            Runnable onCallEnded) {
+            Owner owner,
+            @Nullable OutgoingCallStream predecessor) {
         this.threads = threads;
         this.dialer = dialer;
         this.address = address;
         generation = dialer.generation();
         this.maxFrameBytes = ResponseBatcher.frameLimit(maxFrameBytes);
-        call = dialer.newFramedCall(remote, address, FrameConnection.CALLS, this.maxFrameBytes, Runnable::run);
-        this.onCallEnded = onCallEnded;
+        call = dialer.newFramedCall(address, null, FrameConnection.CALLS, this.maxFrameBytes, Runnable::run);
+        this.owner = owner;
         calls = new OutgoingCalls(address, this, new NetworkTaskScheduler(threads));
         idle = new ProgressWatchdog(threads.timer, MAX_IDLE, this::retire);
+        Deadline start = predecessor == null ? null : predecessor.retry;
+        if (predecessor == null || start == null || start.isExpired()) {
+            backoffMillis = FIRST_BACKOFF_MILLIS;
+            threads.timer.later(this::connect, 0);
+        } else {
+            backoffMillis = Math.min(2 * predecessor.backoffMillis, MAX_BACKOFF_MILLIS);
+            threads.timer.later(this::connect, start.timeRemaining(TimeUnit.MILLISECONDS));
+        }
     }
 
-    /**
-     * Connects to the node and sends the maximum frame size that this client accepts. The stream is open once the node
-     * has acknowledged that message.
-     */
-    void begin() {
-        call.start(this, new Metadata());
+    private void connect() {
         call.request(1);
         call.sendMessage(LazilySerializedPayload.of(CallPart.CODEC, List.of(CallPart.greeting(maxFrameBytes))));
+        call.start(this, new Metadata());
+        threads.timer.later(
+                () -> {
+                    if (!greeted) {
+                        end("it has not responded to a new connection for " + GREETING_MILLIS + " ms");
+                    }
+                },
+                GREETING_MILLIS);
     }
 
-    /** Whether new requests are accepted. */
-    boolean isOpen() {
+    /** Returns whether the stream accepts no new requests. */
+    boolean isRetired() {
         if (generation != dialer.generation()) {
             retire();
         }
-        return state == State.OPEN;
+        return retired;
     }
 
-    /** Returns whether the client may open a new stream to the node in place of this one. */
-    boolean isReplaceable() {
-        return replaceable;
+    /** Returns whether the stream has no further use, not even to delay its successor. */
+    boolean isObsolete() {
+        Deadline next = retry;
+        return retired && (next == null || next.isExpired());
     }
 
     /**
      * Sends a request. The returned future completes on one of the {@link NetworkThreads}, and may be cancelled.
      *
-     * @return null if the request was not sent, because the stream has ended since the caller checked {@link #isOpen}
+     * @return null if the request was not accepted, because the stream is retired
      */
     @Nullable
     CompletableFuture<byte[]> call(CallRequest request, Duration timeout, boolean inBundle) {
-        return calls.add(request, timeout.toNanos(), inBundle);
+        return isRetired() ? null : calls.add(request, timeout.toNanos(), inBundle);
     }
 
     @Override
     public boolean isReady() {
-        return call.isReady();
+        return greeted && call.isReady();
     }
 
     @Override
@@ -136,45 +158,46 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
 
     @Override
     public void onCallEnded() {
-        onCallEnded.run();
+        owner.onCallEnded();
         endIfUnused();
     }
 
     /** Stops accepting requests, and closes the connection when none is pending. */
     @Override
     public void retire() {
-        advanceTo(State.RETIRED);
-        replaceable = true;
+        retired = true;
         endIfUnused();
     }
 
     /**
-     * Stops using this connection, which seems to be dead. Also discards the gRPC channel to the same address, because
-     * whatever broke this connection, such as a firewall, has probably broken that channel as well.
+     * Stops using all connections to the address, because whatever broke this one, such as a firewall, has probably
+     * broken the others as well.
      */
     @Override
     public void onSilence() {
-        if (state == State.OPEN) {
+        if (greeted && !retired) {
             dialer.forget(address);
         }
-        retire();
-    }
-
-    /** Moves to a later state, never to an earlier one. */
-    private synchronized void advanceTo(State next) {
-        state = next.compareTo(state) > 0 ? next : state;
     }
 
     private void endIfUnused() {
-        if (state == State.RETIRED && calls.maybeClose()) {
-            end();
+        if (retired && calls.maybeClose()) {
+            end("the connection was closed");
         }
     }
 
-    /** Closes the connection, which fails the pending requests. */
-    void end() {
-        idle.stop();
-        call.cancel(null, null);
+    /** Closes the connection, and fails the pending requests. */
+    void end(String reason) {
+        end(() -> calls.failAll(reason));
+    }
+
+    private void end(Runnable endRequests) {
+        retired = true;
+        if (ended.compareAndSet(false, true)) {
+            idle.stop();
+            call.cancel(null, null);
+            threads.control.execute(endRequests);
+        }
     }
 
     @Override
@@ -184,15 +207,14 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
         try {
             replies = CallPart.CODEC.decode(frame);
         } catch (CodecException e) {
-            onClose(Status.DATA_LOSS.withDescription("the reply is malformed: " + e.getMessage()), new Metadata());
-            end();
+            end("the reply is malformed: " + e.getMessage());
             return;
         }
-        if (state == State.OPENING) {
-            if (replies.size() == 1 && replies.get(0).isBundle()) {
-                calls.allowBundles(replies.get(0).number());
-            }
-            advanceTo(State.OPEN);
+        if (!greeted) {
+            calls.allowBundles(replies.isEmpty() ? 0 : replies.get(0).number());
+            greeted = true;
+            owner.onOpened(address, call.remoteAddress());
+            calls.flush();
             return;
         }
         boolean inline = threads.completesBundlesInline && calls.answersBundles(replies);
@@ -210,15 +232,18 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-        if (state == State.OPENING) {
-            var unused = threads.timer.schedule(() -> replaceable = true, RETRY_SECONDS, TimeUnit.SECONDS);
-        } else {
-            replaceable = true;
+        if (greeted) {
+            // Use only the text of the status. Its code describes the connection, and does not tell whether the
+            // requests already sent were executed.
+            end(GrpcStatusTranslator.text(status));
+            return;
         }
-        advanceTo(State.ENDED);
-        idle.stop();
-        // Use only the text of the closing status, not its code. The code describes the connection, and does not tell
-        // whether the requests already sent were executed.
-        threads.control.execute(() -> calls.failAll(GrpcStatusTranslator.text(status)));
+        retry = Deadline.after(backoffMillis, TimeUnit.MILLISECONDS);
+        dialer.checkLinkage(status);
+        if (call.wasConnected() && !TlsFailureMessages.isAboutCertificate(status.getCause())) {
+            end(() -> calls.handOver((request, timeout) -> owner.callByGrpc(address, request, timeout)));
+        } else {
+            end(() -> calls.failAll(status));
+        }
     }
 }

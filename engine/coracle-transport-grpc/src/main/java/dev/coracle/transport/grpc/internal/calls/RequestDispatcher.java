@@ -40,7 +40,7 @@ public final class RequestDispatcher {
      */
     public static final Metadata.Key<String> BUSY = Metadata.Key.of("coracle-busy", Metadata.ASCII_STRING_MARSHALLER);
 
-    private static final Status TOO_MANY_BYTES = Status.RESOURCE_EXHAUSTED.withDescription(
+    static final Status TOO_MANY_BYTES = Status.RESOURCE_EXHAUSTED.withDescription(
             "too many bytes of requests are pending: send fewer large requests concurrently, or raise the node's heap");
 
     private final int maxCalls;
@@ -51,25 +51,12 @@ public final class RequestDispatcher {
     private final Status tooMany;
     private final int maxRequestBytes;
     private final int maxResponseBytes;
-    private final boolean acceptsFrames;
-    private final RequestMemoryLimiter budget;
+    final RequestMemoryLimiter budget;
     private final AtomicInteger calls = new AtomicInteger();
     private final IncomingRequest.Shares shares = this::maybeTake;
 
-    /**
-     * Creates a dispatcher.
-     *
-     * @param acceptsFrames whether responses announce support for Coracle's own framed protocol, with the
-     *     {@link #FRAMES} trailer
-     */
-    public RequestDispatcher(
-            int maxCalls,
-            int maxRequestBytes,
-            int maxResponseBytes,
-            boolean acceptsFrames,
-            RequestMemoryLimiter budget) {
+    public RequestDispatcher(int maxCalls, int maxRequestBytes, int maxResponseBytes, RequestMemoryLimiter budget) {
         this.budget = budget;
-        this.acceptsFrames = acceptsFrames;
         this.maxCalls = maxCalls;
         maxCallsWithReserve = maxCalls + maxCalls / 4L;
         tooMany = Status.RESOURCE_EXHAUSTED.withDescription("more than " + maxCalls + " requests are pending");
@@ -299,9 +286,7 @@ public final class RequestDispatcher {
                 return;
             }
             Metadata trailers = refused ? refusal() : new Metadata();
-            if (acceptsFrames) {
-                trailers.put(FRAMES, "1");
-            }
+            trailers.put(FRAMES, "1");
             try {
                 if (response != null) {
                     call.sendHeaders(new Metadata());

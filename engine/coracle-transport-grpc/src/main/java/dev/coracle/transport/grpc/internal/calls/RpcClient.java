@@ -1,9 +1,9 @@
 package dev.coracle.transport.grpc.internal.calls;
 
 import dev.coracle.codec.CodecException;
+import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Bytes;
 import dev.coracle.transport.grpc.CallException;
-import dev.coracle.transport.grpc.internal.bundles.OutgoingCalls;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
 import dev.coracle.transport.grpc.internal.dial.DnsChangeDetector;
 import dev.coracle.transport.grpc.internal.port.GroupRequestQuota;
@@ -15,29 +15,24 @@ import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import java.net.SocketAddress;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests to other nodes. It uses Coracle's own framed protocol if the node has announced support for it, and
- * unary gRPC calls otherwise. Thread-safe.
+ * Sends requests to other nodes over frame connections, and through gRPC to nodes that turn out to accept no frames.
+ * Thread-safe.
  */
-public final class RpcClient {
-
+public final class RpcClient implements OutgoingCallStream.Owner {
+    /** The maximum number of addresses to which connections are kept. */
     public static final int MAX_CONNECTIONS = 256;
 
-    /**
-     * The payload of a probe, which is a call that only tests whether the node has read all earlier calls. The payload
-     * is deliberately not a valid {@link CallRequest}, so that nodes of every version reject it immediately without
-     * calling a handler.
-     */
-    private static final byte[] PROBE = {-1};
-
-    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(10);
+    private static final String CLOSED = "the client was closed";
 
     private final Dialer dialer;
     private final NetworkThreads threads;
@@ -50,12 +45,14 @@ public final class RpcClient {
     /** Decrements the count of pending requests. Runs once for each request that {@link #admit} has counted. */
     private final Runnable release = pendingCalls::decrementAndGet;
 
-    /** The connections to the nodes that support Coracle's framed protocol, by address. */
-    private final Map<String, OutgoingCallStream> streams = new ConcurrentHashMap<>();
+    // The connections by address. Large requests have their own, because they would delay the others.
+    private final Map<String, OutgoingCallStream> smallStreams = new ConcurrentHashMap<>();
+    private final Map<String, OutgoingCallStream> largeStreams = new ConcurrentHashMap<>();
 
+    private final DnsChangeDetector names;
     private final UnaryCallSender unaryCalls;
-    private final UnaryCallLimiter windows;
 
+    private volatile boolean onlyGrpc;
     private boolean closed;
 
     public RpcClient(NetworkThreads threads, Dialer dialer, String clusterKind, int maxFrameBytes, int maxCalls) {
@@ -64,23 +61,19 @@ public final class RpcClient {
         this.clusterKind = clusterKind;
         this.maxRequestBytes = maxFrameBytes - Batch.OVERHEAD_BYTES;
         this.maxCalls = maxCalls;
-        unaryCalls = new UnaryCallSender(
-                threads, dialer, new DnsChangeDetector(threads.timer, dialer, this::hasStream), this::openFrames);
-        windows = new UnaryCallLimiter(threads::atDeadline, threads.control, threads.replies, this::probe, release);
-        dialer.onForget(this::forget);
+        names = new DnsChangeDetector(
+                threads.timer, dialer, address -> streamsTo(address).anyMatch(stream -> !stream.isRetired()));
+        unaryCalls = new UnaryCallSender(threads, dialer, names);
+        dialer.onForget(address -> streamsTo(address).forEach(OutgoingCallStream::retire));
     }
 
-    private boolean hasStream(String address) {
-        OutgoingCallStream stream = streams.get(address);
-        return stream != null && !stream.isReplaceable();
+    private Stream<OutgoingCallStream> streamsTo(String address) {
+        return Stream.of(smallStreams, largeStreams).flatMap(streams -> Stream.ofNullable(streams.get(address)));
     }
 
-    private void forget(String address) {
-        windows.forget(address);
-        OutgoingCallStream stream = streams.get(address);
-        if (stream != null) {
-            stream.retire();
-        }
+    /** Sends all later requests through gRPC, as a member in raftify's dialect does. */
+    public void useOnlyGrpc() {
+        onlyGrpc = true;
     }
 
     /**
@@ -96,55 +89,74 @@ public final class RpcClient {
             throw new IllegalArgumentException("kind " + kind + " must not be negative");
         }
         CallRequest call = new CallRequest(clusterId, from, kind, Bytes.of(request), clusterKind);
-        CallException refusal = admit(
-                address,
-                isSmall(call)
-                        ? request.length
-                        : LazilySerializedPayload.of(CallRequest.CODEC, call).size());
+        if (onlyGrpc || unaryCalls.isRequiredFor(address) || threads.linkageFailure() != null) {
+            return unary(
+                    address,
+                    GrpcMethods.CALL,
+                    LazilySerializedPayload.of(CallRequest.CODEC, call),
+                    timeout,
+                    bytes -> bytes);
+        }
+        boolean small = request.length <= CallPart.FRAME_BYTES / 2;
+        Map<String, OutgoingCallStream> streams = small ? smallStreams : largeStreams;
+        OutgoingCallStream stream = streams.get(address);
+        if (stream == null) {
+            HostPort.parse(address, "address");
+        }
+        CallException refusal = admit(address, request.length);
         if (refusal != null) {
             return CompletableFuture.failedFuture(refusal);
         }
-        CompletableFuture<byte[]> framed = maybeCallInFrame(address, call, timeout, inBundle);
-        if (framed != null) {
-            return framed;
+        while (true) {
+            CompletableFuture<byte[]> response = stream == null ? null : stream.call(call, timeout, inBundle && small);
+            if (response != null) {
+                return response;
+            }
+            stream = open(streams, address);
+            if (stream == null) {
+                release.run();
+                return CompletableFuture.failedFuture(
+                        new CallException(CallException.Kind.UNREACHABLE, false, address + ": " + CLOSED));
+            }
         }
-        return windows.call(address, timeout, new UnaryCallLimiter.Request() {
-            @Override
-            public @Nullable CompletableFuture<byte[]> maybeSendInFrame() {
-                return maybeCallInFrame(address, call, timeout, inBundle);
-            }
-
-            @Override
-            public CompletableFuture<byte[]> sendUnary() {
-                return unaryCalls.call(
-                        address,
-                        GrpcMethods.CALL,
-                        LazilySerializedPayload.of(CallRequest.CODEC, call),
-                        timeout,
-                        bytes -> bytes,
-                        release);
-            }
-        });
     }
 
-    /**
-     * Checks whether a request is small enough for the shared non-gRPC connection, where a large request would delay
-     * the others.
-     */
-    private boolean isSmall(CallRequest call) {
-        return call.payload().array().length <= CallPart.FRAME_BYTES / 2
-                && OutgoingCalls.maxBytes(call) <= maxRequestBytes;
+    /** Returns the stream to an address, and replaces it first if it is retired. Returns null after closing. */
+    private synchronized @Nullable OutgoingCallStream open(Map<String, OutgoingCallStream> streams, String address) {
+        OutgoingCallStream stream = streams.get(address);
+        if (closed || (stream != null && !stream.isRetired())) {
+            return closed ? null : stream;
+        }
+        streams.values().removeIf(OutgoingCallStream::isObsolete);
+        if (streams.size() >= MAX_CONNECTIONS) {
+            Iterator<OutgoingCallStream> any = streams.values().iterator();
+            any.next().retire();
+            any.remove();
+        }
+        stream = new OutgoingCallStream(threads, dialer, address, maxRequestBytes + Batch.OVERHEAD_BYTES, this, stream);
+        streams.put(address, stream);
+        return stream;
     }
 
-    private @Nullable CompletableFuture<byte[]> maybeCallInFrame(
-            String address, CallRequest call, Duration timeout, boolean inBundle) {
-        OutgoingCallStream frames = streams.get(address);
-        return frames != null && frames.isOpen() && isSmall(call) ? frames.call(call, timeout, inBundle) : null;
+    @Override
+    public void onCallEnded() {
+        release.run();
     }
 
-    private CompletableFuture<?> probe(String address) {
+    @Override
+    public void onOpened(String address, @Nullable SocketAddress remote) {
+        names.onReached(address, remote);
+    }
+
+    @Override
+    public CompletableFuture<byte[]> callByGrpc(String address, CallRequest call, Duration timeout) {
         return unaryCalls.call(
-                address, GrpcMethods.CALL, LazilySerializedPayload.of(PROBE), PROBE_TIMEOUT, bytes -> bytes, () -> {});
+                address,
+                GrpcMethods.CALL,
+                LazilySerializedPayload.of(CallRequest.CODEC, call),
+                timeout,
+                bytes -> bytes,
+                () -> {});
     }
 
     /**
@@ -194,35 +206,17 @@ public final class RpcClient {
         return null;
     }
 
-    /**
-     * Opens a connection to the address for requests in Coracle's own framed protocol, unless such a connection exists
-     * or an attempt to open one failed recently.
-     */
-    private synchronized void openFrames(String address, SocketAddress remote) {
-        streams.values().removeIf(OutgoingCallStream::isReplaceable);
-        boolean wanted = !streams.containsKey(address) && streams.size() < MAX_CONNECTIONS;
-        if (wanted && !closed && dialer.supportsFrames()) {
-            OutgoingCallStream stream = new OutgoingCallStream(
-                    threads, dialer, address, remote, maxRequestBytes + Batch.OVERHEAD_BYTES, release);
-            streams.put(address, stream);
-            stream.begin();
-        }
-    }
-
     public void completeBundlesInline() {
         threads.completesBundlesInline = true;
     }
 
-    /** Returns whether requests to an address use Coracle's own framed protocol instead of gRPC. */
-    public boolean usesFrames(String address) {
-        OutgoingCallStream stream = streams.get(address);
-        return stream != null && stream.isOpen();
-    }
-
     /** Cancels all call streams and their pending requests, and opens no new ones. */
-    public synchronized void closeStreams() {
-        closed = true;
-        streams.values().forEach(OutgoingCallStream::end);
+    public void closeStreams() {
+        synchronized (this) {
+            closed = true;
+        }
+        smallStreams.values().forEach(stream -> stream.end(CLOSED));
+        largeStreams.values().forEach(stream -> stream.end(CLOSED));
     }
 
     /** Decodes the bytes of a reply. */

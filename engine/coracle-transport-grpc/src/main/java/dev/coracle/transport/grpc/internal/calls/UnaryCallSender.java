@@ -21,31 +21,33 @@ import io.grpc.Status;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes unary gRPC calls. It also acts on what a call reveals about its connection, for example that the connection
- * failed or that the node supports Coracle's own framed protocol. Thread-safe.
+ * Makes unary gRPC calls. It also acts on what a call reveals, for example that its connection failed or that the node
+ * supports only gRPC. Thread-safe.
  */
 final class UnaryCallSender {
     private final NetworkThreads threads;
     private final Dialer dialer;
     private final DnsChangeDetector names;
-    private final BiConsumer<String, SocketAddress> onFramesOffered;
 
-    UnaryCallSender(
-            NetworkThreads threads,
-            Dialer dialer,
-            DnsChangeDetector names,
-            BiConsumer<String, SocketAddress> onFramesOffered) {
+    /** The addresses whose latest response did not offer frames, which only happens in raftify's dialect. */
+    private final Set<String> withoutFrames = ConcurrentHashMap.newKeySet();
+
+    UnaryCallSender(NetworkThreads threads, Dialer dialer, DnsChangeDetector names) {
         this.threads = threads;
         this.dialer = dialer;
         this.names = names;
-        this.onFramesOffered = onFramesOffered;
+    }
+
+    boolean isRequiredFor(String address) {
+        return withoutFrames.contains(address);
     }
 
     /**
@@ -177,12 +179,14 @@ final class UnaryCallSender {
             if (GrpcStatusTranslator.isChannelFailure(status) || (failure != null && failure.isOtherCluster())) {
                 // Discard the channel, so that the next call resolves the host name again.
                 dialer.discard(address, channel);
-            } else if (trailers.containsKey(RequestDispatcher.FRAMES) && remote != null) {
-                threads.control.execute(() -> onFramesOffered.accept(address, remote));
+                withoutFrames.remove(address);
+            } else if (trailers.containsKey(RequestDispatcher.FRAMES)) {
+                withoutFrames.remove(address);
+            } else if ((status.isOk() || status.getCode() == Status.Code.UNIMPLEMENTED)
+                    && withoutFrames.size() < RpcClient.MAX_CONNECTIONS) {
+                withoutFrames.add(address);
             }
-            if (remote != null) {
-                names.onReached(address, remote);
-            }
+            names.onReached(address, remote);
             if (failure != null) {
                 future.completeExceptionally(failure);
                 return;

@@ -6,7 +6,6 @@ import dev.coracle.node.transport.TerminationWaiter;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.frames.FrameConnectionTls;
 import dev.coracle.transport.grpc.internal.frames.FramedClientCall;
-import dev.coracle.transport.grpc.internal.frames.ThreadSafeSocketChannel;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.tls.LenientHostNameVerifier;
 import dev.coracle.transport.grpc.internal.tls.TlsConnectionMonitor;
@@ -16,16 +15,15 @@ import io.grpc.ChannelCredentials;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.Context;
-import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
-import io.netty.bootstrap.Bootstrap;
-import io.netty.channel.ChannelInitializer;
+import io.grpc.Status;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.ChannelPipeline;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.util.NetUtil;
 import java.net.InetAddress;
-import java.net.SocketAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -34,13 +32,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens outgoing connections, and caches one gRPC channel per address. Thread-safe.
+ * Opens frame connections, and caches one gRPC channel per address for nodes in raftify's dialect. Thread-safe.
  *
  * <p>gRPC backs off for up to two minutes before it reconnects to a failed address. To avoid that delay, callers
  * {@linkplain #discard discard} a failed channel. The next caller then gets a new channel, which connects immediately.
@@ -64,7 +62,7 @@ public final class Dialer {
         }
     };
 
-    private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
+    static final int CONNECT_TIMEOUT_MILLIS = 2_000;
 
     /**
      * The interval between keepalive pings, which is the minimum that gRPC allows. Only calls without a deadline, such
@@ -190,8 +188,12 @@ public final class Dialer {
 
     /** Returns the IP addresses that a new connection to the given {@code host:port} address would try. */
     synchronized CompletableFuture<List<InetAddress>> resolve(String address) {
-        return AsyncDnsResolver.SYSTEM.find(redirected.getOrDefault(
-                address, HostPort.parse(address, "address").host()));
+        String host = redirected.getOrDefault(
+                address, HostPort.parse(address, "address").host());
+        InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
+        return literal == null
+                ? AsyncDnsResolver.SYSTEM.find(host)
+                : CompletableFuture.completedFuture(List.of(literal));
     }
 
     /** Opens a dedicated channel, which the caller must shut down. */
@@ -203,54 +205,40 @@ public final class Dialer {
     }
 
     /**
-     * Checks whether connections with Coracle's own framed protocol can be opened. With TLS, this requires credentials
-     * from which the certificates can be extracted.
-     */
-    public boolean supportsFrames() {
-        return tls != null || credentials instanceof InsecureChannelCredentials;
-    }
-
-    /**
-     * Creates a call that uses Coracle's own framed protocol instead of gRPC. It connects when it is started.
+     * Creates a call on a new frame connection. It connects when it is started.
      *
      * @param target the configured {@code host:port}, which the peer's certificate must match
+     * @param ip the IP address to connect to, or null to resolve the target's host name
      * @param executor runs the listener's callbacks in order; a direct executor runs them on an event loop, where they
      *     must not block
+     * @throws IllegalArgumentException if the target is not {@code host:port}
      */
     public FramedClientCall newFramedCall(
-            SocketAddress address, String target, byte[] preface, int frameLimit, Executor executor) {
-        HostPort named = HostPort.parse(target, "address");
-        return new FramedClientCall(connection -> connect(address, named, connection), preface, frameLimit, executor);
+            String target, @Nullable InetAddress ip, byte[] preface, int frameLimit, Executor executor) {
+        HostPort.parse(target, "address");
+        return new FramedClientCall(connection -> connect(target, ip, connection), preface, frameLimit, executor);
     }
 
-    /**
-     * Opens a socket for Coracle's own framed protocol. A failure to connect is reported to the connection's
-     * {@code Receiver}.
-     *
-     * @param named the configured address, which the peer's certificate must match
-     */
-    public void connect(SocketAddress address, HostPort named, FrameConnection connection) {
-        new Bootstrap()
-                .group(threads.eventLoops)
-                .channelFactory(() -> ifOpen(ThreadSafeSocketChannel::new))
-                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
-                .handler(new ChannelInitializer<ThreadSafeSocketChannel>() {
-                    @Override
-                    protected void initChannel(ThreadSafeSocketChannel channel) {
-                        if (tls != null) {
-                            SslHandler handler = tls.newClientHandler(named);
-                            channel.pipeline().addLast(handler, new TlsConnectionMonitor(handler, tls.revocable, null));
-                            LenientHostNameVerifier.maybeInstall(channel.pipeline(), credentials, named);
-                        }
-                        channel.pipeline().addLast(connection);
-                    }
-                })
-                .connect(address)
-                .addListener(done -> {
-                    if (!done.isSuccess()) {
-                        connection.failed(done.cause());
-                    }
-                });
+    /** Starts to open the socket of a frame connection, and returns the name lookup. */
+    public Future<?> connect(String target, @Nullable InetAddress ip, FrameConnection connection) {
+        HostPort named = HostPort.parse(target, "address");
+        var lookup = ip == null ? resolve(target) : CompletableFuture.completedFuture(List.of(ip));
+        new FrameConnector(threads.eventLoops.next(), named.port(), pipeline -> secure(pipeline, named), connection)
+                .connectAfter(lookup);
+        return lookup;
+    }
+
+    private void secure(ChannelPipeline pipeline, HostPort named) {
+        if (tls != null) {
+            SslHandler handler = tls.newClientHandler(named);
+            LenientHostNameVerifier.maybeInstall(pipeline, credentials, named);
+            pipeline.addLast(handler, new TlsConnectionMonitor(handler, tls.revocable, null));
+        }
+    }
+
+    /** Reports incompatible libraries if they are the reason why a frame connection has closed. */
+    public void checkLinkage(Status closed) {
+        threads.checkLinkage(closed.getCause());
     }
 
     private void retire(ManagedChannel channel) {
@@ -294,23 +282,16 @@ public final class Dialer {
     }
 
     private NioSocketChannel newGrpcSocket(HostPort named) {
-        NioSocketChannel socket = ifOpen(NioSocketChannel::new);
+        if (closed) {
+            // A slow name lookup can finish after the event loops have stopped, and Netty would log a stack trace.
+            throw new IllegalStateException("the connection was closed");
+        }
+        NioSocketChannel socket = new NioSocketChannel();
+        LenientHostNameVerifier.maybeInstall(socket.pipeline(), credentials, named);
         if (tls != null) {
             socket.pipeline().addLast(TlsConnectionMonitor.installer(tls.revocable, null));
         }
-        LenientHostNameVerifier.maybeInstall(socket.pipeline(), credentials, named);
         return socket;
-    }
-
-    /**
-     * Creates a socket, or throws if this dialer has been closed. The check is needed because a slow name lookup can
-     * finish after the event loops have stopped, and Netty would then log a stack trace for the new socket.
-     */
-    private <S> S ifOpen(Supplier<S> socket) {
-        if (closed) {
-            throw new IllegalStateException("the connection was closed");
-        }
-        return socket.get();
     }
 
     /** Cancels all gRPC calls and waits for the channels to terminate. Later calls fail. */

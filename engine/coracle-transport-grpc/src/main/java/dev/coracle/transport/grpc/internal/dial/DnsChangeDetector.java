@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Detects that a host name no longer resolves to the IP address of an existing connection, so that the connection can
@@ -64,7 +65,7 @@ public final class DnsChangeDetector {
     }
 
     /** Records the IP address that a request to {@code host:port} has reached. */
-    public void onReached(String address, SocketAddress remote) {
+    public void onReached(String address, @Nullable SocketAddress remote) {
         if (remote instanceof InetSocketAddress socket && !socket.isUnresolved() && isName(address)) {
             Connection connection = new Connection(address, socket.getAddress());
             if (watched.add(connection)) {

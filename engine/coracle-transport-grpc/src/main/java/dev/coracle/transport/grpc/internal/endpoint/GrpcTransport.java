@@ -61,7 +61,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Each peer is reached through one long-lived stream, which begins with a {@link Handshake}. A node with a different
  * cluster, group, protocol version or ID than expected is refused, with a message that names the difference. All
- * messages of one flush are sent as one frame, over a plain connection without gRPC if the peer supports that.
+ * messages of one flush are sent as one frame, over a plain connection without gRPC.
  * Snapshots use separate connections, and are stored durably before their message is delivered. With the raft-rs
  * dialect, peers are instead called through raftify's service.
  *
@@ -119,18 +119,21 @@ public final class GrpcTransport implements Transport {
         streams = new InboundStreams(admission);
         threads = NetworkThreads.ofNode(config.ioThreads, config.grpcThreads, config.host);
         threads.onError(config.listener::failed);
-        dialer = new Dialer(config.channelCredentials, threads, config.maxFrameBytes, config.maxConnections);
         outgoing = new OutgoingSnapshots(config.maxOutgoingSnapshots);
         outgoingResources = newTransferResources();
-        calls = new RpcClient(threads, dialer, config.admission.clusterKind(), config.maxFrameBytes, config.maxCalls);
-        client = clientOf(root);
         try {
+            dialer = new Dialer(config.channelCredentials, threads, config.maxFrameBytes, config.maxConnections);
             server = new TransportServer(
                     config, identity.listenAddress, threads, newTransferResources(), groups, admission, streams);
         } catch (RuntimeException e) {
             threads.close(CLOSE_MILLIS);
             throw e;
         }
+        calls = new RpcClient(threads, dialer, config.admission.clusterKind(), config.maxFrameBytes, config.maxCalls);
+        if (config.dialect == Dialect.RAFT_RS) {
+            calls.useOnlyGrpc();
+        }
+        client = clientOf(root);
         try {
             server.start();
         } catch (IOException e) {
@@ -260,7 +263,7 @@ public final class GrpcTransport implements Transport {
                 local.inbox.snapshotStatus(peer, true);
             }
         } else if (message.type() == MessageType.INSTALL_SNAPSHOT) {
-            outgoing.send(newTransfer(local, (Message.InstallSnapshot) message, link));
+            outgoing.send(newTransfer(local, (Message.InstallSnapshot) message));
         } else {
             try {
                 if (link.send(local, message)) {
@@ -283,13 +286,12 @@ public final class GrpcTransport implements Transport {
         return cause;
     }
 
-    private OutgoingSnapshot newTransfer(LocalGroupRegistration local, Message.InstallSnapshot message, PeerLink link) {
+    private OutgoingSnapshot newTransfer(LocalGroupRegistration local, Message.InstallSnapshot message) {
         long node = config.nodeOf(message.to());
         Supplier<@Nullable String> address = () -> addresses.get(node);
         return config.dialect == Dialect.RAFT_RS
                 ? new RaftifySnapshotSender(config, outgoingResources, dialer, local, message, address)
-                : new ChunkedSnapshotSender(
-                        config, outgoingResources, dialer, identity, local, message, address, link::snapshotAddress);
+                : new ChunkedSnapshotSender(config, outgoingResources, dialer, identity, local, message, address);
     }
 
     @Override

@@ -1,7 +1,5 @@
 package dev.coracle.transport.grpc.internal.frames;
 
-import com.google.protobuf.CodedOutputStream;
-import dev.coracle.transport.grpc.internal.support.ClassLoaderLeakGuard;
 import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import dev.coracle.transport.grpc.internal.tls.TlsFailureMessages;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
@@ -10,20 +8,19 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.ssl.SslHandler;
-import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,13 +60,13 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     /** The kind of frame that carries the client's listening IP address, in 4 or 16 bytes. Older versions skip it. */
     static final byte LOCATION = 2;
 
-    private static final int HEADER_BYTES = 5;
+    static final int HEADER_BYTES = 5;
 
-    /**
-     * The maximum size of a send buffer that is reused between frames. It is large enough for a full batch of requests
-     * (a bundle).
-     */
-    private static final int MAX_REUSED_BYTES = 128 << 10;
+    /** The reason that the receiver is given if the connection ended without an error. */
+    static final String CLOSED = "the connection was closed";
+
+    /** The number of bytes that are kept of a frame that the receiver has not admitted. */
+    private static final int SKIPPED_HEAD_BYTES = 32;
 
     /** The largest receive buffer that is reused between frames. */
     private static final int MAX_SPARE_BYTES = 2 << 20;
@@ -103,6 +100,19 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
             return false;
         }
 
+        /**
+         * Called when a message begins to arrive. If this method returns false, the message is not stored, and only its
+         * first bytes are passed to {@link #onSkipped}.
+         */
+        default boolean admit(int messageBytes) {
+            return true;
+        }
+
+        default void onSkipped(byte[] head) {}
+
+        /** Called whenever bytes arrive, even if they do not complete a frame. */
+        default void onBytes() {}
+
         /** Called when the connection can accept more outgoing frames again. */
         void onReady();
 
@@ -110,7 +120,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         void onClosed(String closeReason);
     }
 
-    private record Frame(byte kind, byte[] buffer, int length) {}
+    private record Frame(byte kind, byte[] buffer, int length, boolean skipped) {}
 
     private final Receiver receiver;
     private final int maxFrameBytes;
@@ -129,11 +139,11 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     /** A receive buffer that another thread has finished reading and has returned for reuse. */
     private final AtomicReference<byte @Nullable []> recycled = new AtomicReference<>();
 
-    // The send buffer, which is reused between frames. Guarded by this.
-    private byte[] buffer = {};
+    // The state of sending. Guarded by this.
+    private final FrameWriter writer = new FrameWriter();
 
-    /** Buffers the outgoing bytes until the socket is connected. Null once it is connected. */
-    private @Nullable ByteBuf beforeConnect;
+    /** The outgoing bytes that wait until the socket is connected. */
+    private final List<ByteBuf> beforeConnect = new ArrayList<>();
 
     private @Nullable ThreadSafeSocketChannel socket;
 
@@ -148,6 +158,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     private int headerBytes;
     private byte[] body = {};
     private int bodyBytes;
+    private boolean skipping;
 
     /** A buffer that the receiver has finished with. It is reused for the next frame body that fits. */
     private byte[] spare = {};
@@ -167,22 +178,24 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     /** Why the connection ended; null while it is open. */
     private @Nullable String closeReason;
 
+    private @Nullable Throwable failure;
     private boolean closeReported;
 
-    private FrameConnection(Receiver receiver, int maxFrameBytes, @Nullable ByteBuf beforeConnect) {
+    private FrameConnection(Receiver receiver, int maxFrameBytes) {
         this.receiver = receiver;
         this.maxFrameBytes = maxFrameBytes;
-        this.beforeConnect = beforeConnect;
     }
 
     /** Creates the client side of a connection whose socket is not connected yet. */
     static FrameConnection opening(Receiver receiver, byte[] preface, int maxFrameBytes) {
-        return new FrameConnection(receiver, maxFrameBytes, Unpooled.buffer().writeBytes(preface));
+        FrameConnection connection = new FrameConnection(receiver, maxFrameBytes);
+        connection.beforeConnect.add(Unpooled.wrappedBuffer(preface));
+        return connection;
     }
 
     /** Creates the server side of a connection, after the initial bytes that select the service have been read. */
     static FrameConnection accepted(Receiver receiver, int maxFrameBytes) {
-        return new FrameConnection(receiver, maxFrameBytes, null);
+        return new FrameConnection(receiver, maxFrameBytes);
     }
 
     /** Allows one more incoming message to be delivered to the receiver. Thread-safe. */
@@ -215,6 +228,17 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
+    /** Returns whether this side has closed the connection, or has finished sending. */
+    public boolean isClosed() {
+        return closed;
+    }
+
+    /** Returns the exception that ended the connection, if any. Called on the event loop. */
+    @Nullable
+    Throwable failure() {
+        return failure;
+    }
+
     /** Whether the connection is open and its write queue is short enough for more frames. */
     boolean isReady() {
         return !closed && queuedBytes.get() < READY_BYTES;
@@ -224,21 +248,10 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     void send(byte kind, LazilySerializedPayload payload) {
         boolean pending;
         synchronized (this) {
-            pending = !closed && write(HEADER_BYTES + payload.size(), frame -> encode(kind, payload, frame), payload);
+            pending = !closed && write(kind, payload);
         }
         if (!pending) {
             payload.release();
-        }
-    }
-
-    private static void encode(byte kind, LazilySerializedPayload payload, ByteBuffer frame) {
-        frame.put(kind).putInt(payload.size());
-        try {
-            CodedOutputStream out = CodedOutputStream.newInstance(frame);
-            payload.writeTo(out);
-            out.checkNoSpaceLeft();
-        } catch (IOException e) {
-            throw new UncheckedIOException("a payload differs from its declared size", e);
         }
     }
 
@@ -293,75 +306,45 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         deliver();
     }
 
-    private synchronized @Nullable ThreadSafeSocketChannel socket() {
+    synchronized @Nullable ThreadSafeSocketChannel socket() {
         return socket;
     }
 
-    /**
-     * Writes {@code size} bytes to the socket. {@code content} must put those bytes into the buffer that it is given.
-     * Returns true if some of the bytes had to be queued for the event loop to write. The event loop then also releases
-     * {@code payload}.
-     */
-    private boolean write(int size, Consumer<ByteBuffer> content, LazilySerializedPayload payload) {
-        // Large frames use Netty's pooled memory, which creates thread-local caches. To keep those caches off
-        // application threads, ClassLoaderLeakGuard removes them after the write.
-        return size > MAX_REUSED_BYTES
-                ? ClassLoaderLeakGuard.call(() -> writeOrQueue(size, content, payload))
-                : writeOrQueue(size, content, payload);
-    }
-
-    private boolean writeOrQueue(int size, Consumer<ByteBuffer> content, LazilySerializedPayload payload) {
+    /** Writes a frame. Returns true if the event loop writes a part of it later, and then releases the payload. */
+    private boolean write(byte kind, LazilySerializedPayload payload) {
         ThreadSafeSocketChannel channel = socket;
-        if (channel == null) {
-            ByteBuffer bytes = ByteBuffer.allocate(size);
-            content.accept(bytes);
-            Objects.requireNonNull(beforeConnect, "an accepted connection must have a socket")
-                    .writeBytes(bytes.array());
-            return false;
-        }
-        ByteBuf pooled = null;
         try {
-            // Encode a large frame into one of Netty's pooled direct buffers. This avoids a copy and the allocation of
-            // a large array.
-            pooled = size > MAX_REUSED_BYTES ? channel.alloc().directBuffer(size, size) : null;
-            ByteBuffer bytes = pooled == null ? reusedBuffer(size) : pooled.nioBuffer(0, size);
-            content.accept(bytes);
-            bytes.rewind();
-            if (queuedBytes.get() == 0 && !encrypted) {
-                channel.write(bytes);
-            }
-            if (!bytes.hasRemaining()) {
+            List<ByteBuf> rest = writer.write(kind, payload, queuedBytes.get() == 0 && !encrypted ? channel : null);
+            if (channel == null) {
+                beforeConnect.addAll(rest);
                 return false;
             }
-            ByteBuf rest = pooled == null
-                    ? Unpooled.copiedBuffer(bytes)
-                    : pooled.retainedSlice(bytes.position(), bytes.remaining());
-            queuedBytes.addAndGet(rest.readableBytes());
-            // Queue the write even if this thread is the event loop, because a direct write would overtake the writes
-            // that other threads have queued.
-            if (!onEventLoop(channel, () -> writeRest(channel, rest, payload))) {
-                rest.release();
-            }
-            return true;
-        } catch (IOException | OutOfMemoryError e) {
+            return !rest.isEmpty() && queue(channel, rest, payload);
+        } catch (IOException | RuntimeException | OutOfMemoryError e) {
+            // A part of the frame may have been written, so nothing can follow it.
             close();
-            LOG.debug("closed the connection to {}: a write failed: {}", channel.remoteAddress(), e.toString());
+            if (e instanceof RuntimeException bug) {
+                throw bug;
+            }
+            LOG.debug("closed a frame connection: a write failed: {}", e.toString());
             return false;
-        } finally {
-            ReferenceCountUtil.release(pooled);
         }
     }
 
-    private ByteBuffer reusedBuffer(int size) {
-        if (size > buffer.length) {
-            buffer = new byte[Math.min(MAX_REUSED_BYTES, 2 * size)];
-        }
-        return ByteBuffer.wrap(buffer, 0, size);
+    /** Queues the write even on the event loop, because it would otherwise overtake those of other threads. */
+    private boolean queue(ThreadSafeSocketChannel channel, List<ByteBuf> pieces, LazilySerializedPayload payload) {
+        pieces.forEach(piece -> queuedBytes.addAndGet(piece.readableBytes()));
+        return onEventLoop(channel, () -> {
+            for (int i = 0; i < pieces.size(); i++) {
+                writePiece(channel, pieces.get(i), i == pieces.size() - 1 ? payload : LazilySerializedPayload.EMPTY);
+            }
+            channel.flush();
+        });
     }
 
-    private void writeRest(ThreadSafeSocketChannel channel, ByteBuf rest, LazilySerializedPayload payload) {
-        int length = rest.readableBytes();
-        channel.writeAndFlush(rest).addListener(done -> {
+    private void writePiece(ThreadSafeSocketChannel channel, ByteBuf piece, LazilySerializedPayload payload) {
+        int length = piece.readableBytes();
+        channel.write(piece).addListener(done -> {
             if (done.isSuccess()) {
                 written(length);
             } else {
@@ -383,31 +366,25 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
-        if (context.channel().isActive()) {
-            connected((ThreadSafeSocketChannel) context.channel());
-        }
-    }
-
-    @Override
-    public void channelActive(ChannelHandlerContext context) {
+        context.pipeline().addBefore(context.name(), null, new WriteThrottle());
         connected((ThreadSafeSocketChannel) context.channel());
     }
 
     private synchronized void connected(ThreadSafeSocketChannel newSocket) {
         socket = newSocket;
         encrypted = newSocket.pipeline().get(SslHandler.class) != null;
-        ByteBuf first = beforeConnect;
-        beforeConnect = null;
         if (closed) {
             onEventLoop(newSocket, this::closeSocket);
-        } else if (first != null) {
-            write(first.readableBytes(), bytes -> bytes.put(first.nioBuffer()), LazilySerializedPayload.EMPTY);
+        } else if (!beforeConnect.isEmpty()) {
+            queue(newSocket, List.copyOf(beforeConnect), LazilySerializedPayload.EMPTY);
         }
+        beforeConnect.clear();
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         ByteBuf in = (ByteBuf) message;
+        receiver.onBytes();
         try {
             while (in.isReadable() && !endReceived && closeReason == null) {
                 read(in);
@@ -428,36 +405,45 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
             if (headerBytes < HEADER_BYTES) {
                 return;
             }
-            byte[] returned = recycled.get() == null ? null : recycled.getAndSet(null);
-            if (returned != null && returned.length == length()) {
-                body = returned;
-            } else if (spare.length > 0 && length() <= spare.length) {
-                body = spare;
-                spare = new byte[0];
-            } else {
-                body = new byte[Math.min(Math.max(0, length()), allocationLimit)];
+            if (length() < 0 || length() > maxFrameBytes) {
+                closeReason = "a frame of " + Integer.toUnsignedString(length()) + " bytes is more than the limit of "
+                        + maxFrameBytes;
+                return;
             }
+            skipping = header[0] == MESSAGE && !receiver.admit(length());
+            body = skipping ? new byte[SKIPPED_HEAD_BYTES] : bufferFor(length());
             bodyBytes = 0;
         }
         int length = length();
-        if (length < 0 || length > maxFrameBytes) {
-            closeReason = "a frame of " + Integer.toUnsignedString(length) + " bytes is more than the limit of "
-                    + maxFrameBytes;
-            return;
-        }
         int count = Math.min(length - bodyBytes, in.readableBytes());
-        if (bodyBytes + count > body.length) {
+        if (!skipping && bodyBytes + count > body.length) {
             body = Arrays.copyOf(body, Math.min(length, Math.max(2 * body.length, bodyBytes + count)));
         }
-        in.readBytes(body, bodyBytes, count);
+        if (bodyBytes < body.length) {
+            in.getBytes(in.readerIndex(), body, bodyBytes, Math.min(count, body.length - bodyBytes));
+        }
+        in.skipBytes(count);
         bodyBytes += count;
         if (bodyBytes == length) {
             allocationLimit = Math.max(allocationLimit, length);
-            undelivered.add(new Frame(header[0], body, length));
+            undelivered.add(new Frame(header[0], body, length, skipping));
             endReceived = header[0] == END;
             headerBytes = 0;
             body = new byte[0];
         }
+    }
+
+    private byte[] bufferFor(int length) {
+        byte[] returned = recycled.get() == null ? null : recycled.getAndSet(null);
+        if (returned != null && returned.length == length) {
+            return returned;
+        }
+        if (spare.length > 0 && length <= spare.length) {
+            byte[] reused = spare;
+            spare = new byte[0];
+            return reused;
+        }
+        return new byte[Math.min(length, allocationLimit)];
     }
 
     private int length() {
@@ -495,7 +481,9 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
 
     private void deliver(Frame frame) {
         byte[] bytes = frame.buffer;
-        if (frame.kind != MESSAGE || !receiver.maybeRead(ByteBuffer.wrap(bytes, 0, frame.length))) {
+        if (frame.skipped) {
+            receiver.onSkipped(bytes);
+        } else if (frame.kind != MESSAGE || !receiver.maybeRead(ByteBuffer.wrap(bytes, 0, frame.length))) {
             receiver.onFrame(frame.kind, bytes.length == frame.length ? bytes : Arrays.copyOf(bytes, frame.length));
         } else if (bytes.length > spare.length && bytes.length <= MAX_SPARE_BYTES) {
             spare = bytes;
@@ -518,7 +506,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     @Override
     public void channelInactive(ChannelHandlerContext context) {
         if (closeReason == null) {
-            closeReason = "the connection was closed";
+            closeReason = CLOSED;
         }
         deliver();
     }
@@ -531,6 +519,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     /** Reports that the connection failed or could not be established. Called on the event loop. */
     public void failed(Throwable cause) {
         if (closeReason == null) {
+            failure = cause;
             closeReason =
                     Objects.requireNonNullElse(TlsFailureMessages.describe(cause), String.valueOf(cause.getMessage()));
         }

@@ -2,12 +2,12 @@ package dev.coracle.transport.grpc.internal.frames;
 
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.transport.grpc.internal.tls.RevocableTrust;
+import dev.coracle.transport.grpc.internal.tls.SupportedCredentials;
 import io.grpc.ChannelCredentials;
 import io.grpc.ServerCredentials;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.TlsServerCredentials;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.ssl.ClientAuth;
@@ -19,8 +19,8 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.util.EnumSet;
 import java.util.List;
+import java.util.concurrent.Executor;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
@@ -45,6 +45,9 @@ public final class FrameConnectionTls {
 
     private static final int LENGTH_OFFSET = 3;
 
+    /** Runs a handshake's tasks inline. With Netty's default, an error in a task makes the event loop spin forever. */
+    private static final Executor TASKS = Runnable::run;
+
     private final SslContext context;
 
     /** The credentials' trust manager if it supports revoking certificate authorities, or else null. */
@@ -56,14 +59,13 @@ public final class FrameConnectionTls {
     }
 
     /**
-     * Creates the server-side TLS configuration. Returns null if the credentials do not use TLS, or if their
-     * certificates and keys cannot be extracted.
+     * Creates the server-side TLS configuration, or returns null for plaintext.
+     *
+     * @throws IllegalArgumentException if the credentials are invalid, or of an unsupported type
      */
     public static @Nullable FrameConnectionTls of(ServerCredentials credentials) {
-        if (!(credentials instanceof TlsServerCredentials tls)
-                || !tls.incomprehensible(EnumSet.of(
-                                TlsServerCredentials.Feature.MTLS, TlsServerCredentials.Feature.CUSTOM_MANAGERS))
-                        .isEmpty()) {
+        TlsServerCredentials tls = SupportedCredentials.tlsOf(credentials);
+        if (tls == null) {
             return null;
         }
         List<KeyManager> keys = tls.getKeyManagers();
@@ -78,21 +80,18 @@ public final class FrameConnectionTls {
             return new FrameConnectionTls(
                     build(builder, tls.getTrustManagers(), tls.getRootCertificates()), tls.getTrustManagers());
         } catch (IOException | RuntimeException e) {
-            // The credentials are invalid. There is no need to report that here, because gRPC gets the same credentials
-            // and reports the error.
-            return null;
+            throw invalid(e);
         }
     }
 
     /**
-     * Creates the client-side TLS configuration. Returns null if the credentials do not use TLS, or if their
-     * certificates and keys cannot be extracted.
+     * Creates the client-side TLS configuration, or returns null for plaintext.
+     *
+     * @throws IllegalArgumentException if the credentials are invalid, or of an unsupported type
      */
     public static @Nullable FrameConnectionTls of(ChannelCredentials credentials) {
-        if (!(credentials instanceof TlsChannelCredentials tls)
-                || !tls.incomprehensible(EnumSet.of(
-                                TlsChannelCredentials.Feature.MTLS, TlsChannelCredentials.Feature.CUSTOM_MANAGERS))
-                        .isEmpty()) {
+        TlsChannelCredentials tls = SupportedCredentials.tlsOf(credentials);
+        if (tls == null) {
             return null;
         }
         List<KeyManager> keys = tls.getKeyManagers();
@@ -107,8 +106,12 @@ public final class FrameConnectionTls {
             return new FrameConnectionTls(
                     build(builder, tls.getTrustManagers(), tls.getRootCertificates()), tls.getTrustManagers());
         } catch (IOException | RuntimeException e) {
-            return null;
+            throw invalid(e);
         }
+    }
+
+    private static IllegalArgumentException invalid(Exception cause) {
+        return new IllegalArgumentException("tls: the credentials are invalid: " + cause.getMessage(), cause);
     }
 
     private static SslContext build(
@@ -139,12 +142,13 @@ public final class FrameConnectionTls {
 
     /** Creates the handler for an accepted connection. */
     public SslHandler newServerHandler() {
-        return configure(context.newHandler(ByteBufAllocator.DEFAULT), null);
+        return configure(context.newHandler(ThreadSafeSocketChannel.ALLOCATOR, TASKS), null);
     }
 
     /** Creates the handler for an outgoing connection, which verifies the certificate against the host name. */
     public SslHandler newClientHandler(HostPort address) {
-        return configure(context.newHandler(ByteBufAllocator.DEFAULT, address.host(), address.port()), "HTTPS");
+        return configure(
+                context.newHandler(ThreadSafeSocketChannel.ALLOCATOR, address.host(), address.port(), TASKS), "HTTPS");
     }
 
     private static SslHandler configure(SslHandler handler, @Nullable String identification) {

@@ -1,31 +1,37 @@
 package dev.coracle.transport.grpc.internal.frames;
 
+import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.net.InetAddress;
+import java.net.SocketAddress;
 import java.util.concurrent.Executor;
-import java.util.function.Consumer;
+import java.util.concurrent.Future;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Presents the client side of a {@link FrameConnection} as a gRPC call. */
 public final class FramedClientCall extends ClientCall<LazilySerializedPayload, byte[]>
         implements FrameConnection.Receiver {
-    private final Consumer<FrameConnection> connect;
+    private final Function<FrameConnection, Future<?>> connect;
     private final Executor executor;
     private final FrameConnection connection;
     private @Nullable Listener<byte[]> listener;
+    private volatile @Nullable Future<?> connecting;
+    private boolean answered;
     private boolean ended;
 
     /**
      * Creates a call, which connects when it is started.
      *
-     * @param connect opens the socket
+     * @param connect starts to open the socket, and returns a future that cancels the name lookup
      * @param preface selects the service
      * @param executor runs the listener's callbacks, in order
      */
-    public FramedClientCall(Consumer<FrameConnection> connect, byte[] preface, int maxFrameBytes, Executor executor) {
+    public FramedClientCall(
+            Function<FrameConnection, Future<?>> connect, byte[] preface, int maxFrameBytes, Executor executor) {
         this.connect = connect;
         this.executor = executor;
         connection = FrameConnection.opening(this, preface, maxFrameBytes);
@@ -34,7 +40,7 @@ public final class FramedClientCall extends ClientCall<LazilySerializedPayload, 
     @Override
     public void start(Listener<byte[]> newListener, Metadata headers) {
         listener = newListener;
-        connect.accept(connection);
+        connecting = connect.apply(connection);
     }
 
     @Override
@@ -54,6 +60,17 @@ public final class FramedClientCall extends ClientCall<LazilySerializedPayload, 
         connection.send(FrameConnection.LOCATION, LazilySerializedPayload.of(ip.getAddress()));
     }
 
+    /** Returns whether a socket was opened, even if it has been closed since. */
+    public boolean wasConnected() {
+        return connection.socket() != null;
+    }
+
+    /** Returns the address to which the socket is connected, or null if there is none. */
+    public @Nullable SocketAddress remoteAddress() {
+        ThreadSafeSocketChannel socket = connection.socket();
+        return socket == null ? null : socket.remoteAddress();
+    }
+
     @Override
     public boolean isReady() {
         return connection.isReady();
@@ -67,12 +84,17 @@ public final class FramedClientCall extends ClientCall<LazilySerializedPayload, 
     @Override
     public void cancel(@Nullable String text, @Nullable Throwable cause) {
         connection.close();
+        Future<?> lookup = connecting;
+        if (lookup != null) {
+            lookup.cancel(false);
+        }
     }
 
     @Override
     public void onFrame(byte kind, byte[] bytes) {
         Listener<byte[]> current = listener;
         if (current != null && kind == FrameConnection.MESSAGE) {
+            answered = true;
             executor.execute(() -> current.onMessage(bytes));
         } else if (kind == FrameConnection.END) {
             end(FramedServerCall.decodeStatus(bytes));
@@ -90,8 +112,18 @@ public final class FramedClientCall extends ClientCall<LazilySerializedPayload, 
 
     @Override
     public void onClosed(String reason) {
-        end(Status.UNAVAILABLE.withDescription(reason));
+        end(answered ? Status.UNAVAILABLE.withDescription(reason) : failureToOpen(reason));
         connection.close();
+    }
+
+    private Status failureToOpen(String reason) {
+        Throwable failure = connection.failure();
+        if (failure != null || reason.equals(FrameConnection.CLOSED)) {
+            return Status.UNAVAILABLE
+                    .withDescription(GrpcStatusTranslator.IO_FAILURE)
+                    .withCause(failure);
+        }
+        return Status.UNAVAILABLE.withDescription("it speaks another protocol; give the member's Raft address");
     }
 
     private void end(Status status) {

@@ -32,6 +32,18 @@ public final class FramedServerCall extends ServerCall<byte[], LazilySerializedP
         boolean maybeRead(ByteBuffer message);
     }
 
+    /** A call listener that limits the memory of messages. Its methods run on the event loop. */
+    public interface MessageLimiter {
+        /** Returns whether to store a message that begins to arrive. */
+        boolean admit(int messageBytes);
+
+        /** Called instead of {@code onMessage} with the first bytes of a message that was not admitted. */
+        void onSkipped(byte[] head);
+
+        /** Called whenever bytes arrive, even if they do not complete a message. */
+        void onBytes();
+    }
+
     private final Attributes attributes;
     private final Executor executor;
     private final Listener<byte[]> listener;
@@ -118,6 +130,23 @@ public final class FramedServerCall extends ServerCall<byte[], LazilySerializedP
     @Override
     public boolean maybeRead(ByteBuffer message) {
         return listener instanceof InPlaceReader reader && reader.maybeRead(message);
+    }
+
+    @Override
+    public boolean admit(int messageBytes) {
+        return !(listener instanceof MessageLimiter limiter) || limiter.admit(messageBytes);
+    }
+
+    @Override
+    public void onSkipped(byte[] head) {
+        ((MessageLimiter) listener).onSkipped(head);
+    }
+
+    @Override
+    public void onBytes() {
+        if (listener instanceof MessageLimiter limiter) {
+            limiter.onBytes();
+        }
     }
 
     @Override

@@ -1,6 +1,5 @@
 package dev.coracle.transport.grpc.internal.port;
 
-import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.frames.FrameConnectionTls;
 import dev.coracle.transport.grpc.internal.frames.FramedService;
 import dev.coracle.transport.grpc.internal.frames.ThreadSafeSocketChannel;
@@ -26,7 +25,6 @@ import java.net.SocketAddress;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -69,11 +67,8 @@ public final class ProtocolDetector {
     /**
      * Creates a detector for one port.
      *
-     * @param tls the TLS settings for connections that use Coracle's own framed protocol instead of gRPC. Null if the
-     *     port is plaintext, or if no certificates can be extracted from the gRPC credentials
-     * @param encrypted whether the port uses TLS
-     * @param framed the services that are available over the framed protocol, possibly none. Their connection prefaces
-     *     must all have the same length
+     * @param tls the TLS settings for frame connections, or null if the port is plaintext
+     * @param framed the services of frame connections, whose prefaces must all have the same length
      */
     public ProtocolDetector(
             EventLoopGroup eventLoops,
@@ -81,7 +76,6 @@ public final class ProtocolDetector {
             BooleanSupplier isClosed,
             @Nullable FrameConnectionTls tls,
             AcceptedConnections connections,
-            boolean encrypted,
             List<FramedService> framed) {
         this.eventLoops = eventLoops;
         this.handshakeTimeout = handshakeTimeout;
@@ -89,7 +83,7 @@ public final class ProtocolDetector {
         this.tls = tls;
         this.connections = connections;
         this.framed = framed;
-        grpcPrefix = encrypted ? TLS : HTTP2;
+        grpcPrefix = tls == null ? HTTP2 : TLS;
     }
 
     /** Creates gRPC's listening channel, which passes every connection through this detector first. */
@@ -180,7 +174,7 @@ public final class ProtocolDetector {
 
     /** Describes why a connection's first bytes do not match this port's protocols. */
     private String mismatch(ByteBuf in) {
-        if (Arrays.equals(grpcPrefix, TLS)) {
+        if (tls != null) {
             return "it does not use TLS, which this port requires";
         }
         return matchesPrefix(in, TLS) ? "it uses TLS, but this port does not" : "it does not speak gRPC";
@@ -256,7 +250,7 @@ public final class ProtocolDetector {
                 caller.place().spoke();
                 ByteBuf consumed = Unpooled.copiedBuffer(in);
                 in.skipBytes(in.readableBytes());
-                if (tls != null && !framed.isEmpty() && FrameConnectionTls.isAnnouncedIn(consumed)) {
+                if (tls != null && FrameConnectionTls.isAnnouncedIn(consumed)) {
                     // Insert a TLS handler before this decoder, which then runs again on the decrypted bytes.
                     SslHandler handler = tls.newServerHandler();
                     TlsConnectionMonitor guard = new TlsConnectionMonitor(
@@ -271,14 +265,6 @@ public final class ProtocolDetector {
             } else if (service != null) {
                 if (in.readableBytes() >= service.preface().length) {
                     caller.place().spoke();
-                    if (matchesPrefix(in, FrameConnection.CALLS)
-                            && !caller.place().admitClient(false)) {
-                        // The limit on client connections has been reached, so close this one. The caller then falls
-                        // back to gRPC, for which it may already have an open connection.
-                        in.skipBytes(in.readableBytes());
-                        ChannelFuture unused = channel.close();
-                        return;
-                    }
                     in.skipBytes(service.preface().length);
                     Attributes.Builder attributes = Attributes.newBuilder()
                             .set(AcceptedConnection.KEY, caller)

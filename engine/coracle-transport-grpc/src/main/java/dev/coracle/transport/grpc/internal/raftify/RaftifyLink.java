@@ -13,7 +13,6 @@ import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import java.net.SocketAddress;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -64,11 +63,6 @@ public final class RaftifyLink extends PeerLink {
     @Override
     protected void finish() {
         disconnect("this node is closing");
-    }
-
-    @Override
-    public @Nullable SocketAddress snapshotAddress() {
-        return null;
     }
 
     @Override

@@ -31,7 +31,6 @@ import dev.coracle.transport.grpc.internal.support.SerialExecutor;
 import dev.coracle.transport.grpc.internal.support.SingleThreadScheduler;
 import dev.coracle.transport.grpc.internal.wire.Batch;
 import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
-import io.grpc.InsecureServerCredentials;
 import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.ServerCall;
@@ -47,8 +46,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server side of the transport. It offers all services on one port, both through gRPC and through Coracle's own
- * protocol of frames on a plain connection.
+ * The server side of the transport. It offers all services on one port through frame connections, and also through
+ * gRPC, with which the previous release begins every connection.
  */
 public final class TransportServer {
     private static final long IDLE_SECONDS = 300;
@@ -77,24 +76,14 @@ public final class TransportServer {
         snapshots = new IncomingSnapshots(config, transfers);
         SingleThreadScheduler scheduler = transfers.scheduler();
         FrameConnectionTls tls = FrameConnectionTls.of(config.serverCredentials);
-        boolean encrypted = !(config.serverCredentials instanceof InsecureServerCredentials);
-        // Accept Coracle's own frame protocol, which bypasses gRPC, only if the peers are Coracle nodes (the native
-        // dialect). With TLS, that protocol also needs direct access to the certificates. The variable tls is null if
-        // the credentials do not provide that access.
-        boolean acceptsFrames = config.dialect == Dialect.NATIVE && (tls != null || !encrypted);
-
         requestBudget = config.requestBudget.atLeast(config.callHandler.reservedRequestBytes());
         RequestDispatcher dispatcher = new RequestDispatcher(
-                config.maxCalls,
-                config.maxFrameBytes,
-                config.maxFrameBytes - Batch.OVERHEAD_BYTES,
-                acceptsFrames,
-                requestBudget);
+                config.maxCalls, config.maxFrameBytes, config.maxFrameBytes - Batch.OVERHEAD_BYTES, requestBudget);
         RpcService calls = new RpcService(config, groups);
         FramedService messages = new FramedService(
                 FrameConnection.PREFACE,
                 config.maxFrameBytes,
-                call -> new InboundStream(config, groups, scheduler, admission, acceptsFrames, streams, call).begin());
+                call -> new InboundStream(config, groups, scheduler, admission, streams, call).begin());
         FramedService requests = new FramedService(
                 FrameConnection.CALLS,
                 ResponseBatcher.frameLimit(config.maxFrameBytes),
@@ -118,15 +107,13 @@ public final class TransportServer {
 
         connections =
                 new AcceptedConnections(config.maxIncomingConnections, config.replyBudget, scheduler, threads.handlers);
-        List<FramedService> framed = acceptsFrames ? List.of(messages, requests, chunks) : List.of();
         ProtocolDetector detector = new ProtocolDetector(
                 threads.eventLoops,
                 config.handshakeTimeout,
                 groups.root.inbox::isClosed,
                 tls,
                 connections,
-                encrypted,
-                framed);
+                List.of(messages, requests, chunks));
         try {
             server = newServer(address, detector, List.of(peerService, raftService.definition()));
         } catch (RuntimeException e) {

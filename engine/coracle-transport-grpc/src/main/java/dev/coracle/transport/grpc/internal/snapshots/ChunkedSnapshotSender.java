@@ -5,6 +5,7 @@ import dev.coracle.node.SnapshotStore;
 import dev.coracle.raft.Message;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
+import dev.coracle.transport.grpc.internal.frames.FramedClientCall;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
 import dev.coracle.transport.grpc.internal.local.LocalNodeIdentity;
@@ -13,19 +14,15 @@ import dev.coracle.transport.grpc.internal.support.Backoff;
 import dev.coracle.transport.grpc.internal.support.ProgressWatchdog;
 import dev.coracle.transport.grpc.internal.support.SerialExecutor;
 import dev.coracle.transport.grpc.internal.support.TransportLogging;
-import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
 import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import dev.coracle.transport.grpc.internal.wire.SnapshotChunk;
 import dev.coracle.transport.grpc.internal.wire.SnapshotHead;
 import dev.coracle.transport.grpc.internal.wire.SnapshotReply;
-import io.grpc.CallOptions;
 import io.grpc.ClientCall;
-import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.io.IOException;
-import java.net.SocketAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.ScheduledFuture;
@@ -35,8 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends a snapshot in chunks to a Coracle node. It uses a {@link FrameConnection} if the node is known to accept one,
- * and gRPC otherwise. Chunks are read from the snapshot store as the connection becomes writable.
+ * Sends a snapshot in chunks to a Coracle node, over a {@link FrameConnection} of its own. Chunks are read from the
+ * snapshot store as the connection becomes writable.
  *
  * <p>If the connection fails, the transfer resumes on a new connection, after the data that the receiver already has.
  * The sender first rereads that part of the snapshot to compare checksums. Meanwhile it sends empty chunks, so that the
@@ -51,7 +48,6 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
     /** How many chunks are sent before the thread is yielded to other transfers. */
     private static final int CHUNKS_PER_TURN = 16;
 
-    private final Supplier<@Nullable SocketAddress> framed;
     private final Dialer dialer;
     private final LocalNodeIdentity identity;
     private final Backoff backoff;
@@ -69,9 +65,6 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
      */
     private long heldBytes = -1;
 
-    /** Whether the last attempt over Coracle's own framed protocol got no reply. Retries then use gRPC. */
-    private volatile boolean framesFailed;
-
     private int attemptsWithoutProgress;
     private String lastFailure = "";
     private @Nullable ScheduledFuture<?> resumeTimer;
@@ -83,12 +76,10 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
             LocalNodeIdentity identity,
             LocalGroupRegistration group,
             Message.InstallSnapshot message,
-            Supplier<@Nullable String> address,
-            Supplier<@Nullable SocketAddress> framed) {
+            Supplier<@Nullable String> address) {
         super(config, resources, group, message, address);
         this.dialer = dialer;
         this.identity = identity;
-        this.framed = framed;
         backoff = new Backoff(config::nextRandom);
     }
 
@@ -97,34 +88,19 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
         if (reader == null) {
             reader = new SnapshotReader(from, config.chunkBytes);
         }
-        SocketAddress direct = framesFailed ? null : framed.get();
-        Attempt attempt = direct == null ? grpcAttempt(reader, target) : framedAttempt(reader, target, direct);
-        ClientCall<LazilySerializedPayload, byte[]> call = attempt.call;
-        call.start(attempt, new Metadata());
+        FramedClientCall call = dialer.newFramedCall(
+                target, null, FrameConnection.SNAPSHOT, config.maxFrameBytes, new SerialExecutor(resources.disk()));
+        Attempt attempt = new Attempt(reader, target, call);
         call.request(2);
         call.sendMessage(LazilySerializedPayload.of(
                 new SnapshotHead.Format(config.messageCodec()),
                 new SnapshotHead(identity.handshakeWith(node()), message, from.size(), group.id)));
-        // Make the attempt visible to other threads only now. They may cancel the call, which is not safe while a gRPC
-        // call is still starting.
         current = attempt;
+        call.start(attempt, new Metadata());
         String reason = cancelReason();
         if (reason != null) {
             call.cancel(reason, null);
         }
-    }
-
-    private Attempt grpcAttempt(SnapshotReader from, String target) {
-        ManagedChannel channel = dialer.openChannel(target);
-        ClientCall<LazilySerializedPayload, byte[]> call =
-                channel.newCall(GrpcMethods.SNAPSHOT.client, CallOptions.DEFAULT.withExecutor(resources.disk()));
-        return new Attempt(from, target, channel, call);
-    }
-
-    private Attempt framedAttempt(SnapshotReader from, String target, SocketAddress direct) {
-        ClientCall<LazilySerializedPayload, byte[]> call = dialer.newFramedCall(
-                direct, target, FrameConnection.SNAPSHOT, config.maxFrameBytes, new SerialExecutor(resources.disk()));
-        return new Attempt(from, target, null, call);
     }
 
     @Override
@@ -226,20 +202,14 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
     }
 
     /**
-     * One attempt to send the snapshot, on one connection. Its gRPC callbacks run one at a time, but a lock is still
+     * One attempt to send the snapshot, on one connection. Its callbacks run one at a time, but a lock is still
      * needed because scheduled tasks also continue the sending.
      */
     private final class Attempt extends ClientCall.Listener<byte[]> {
         private final SnapshotReader source;
         private final String target;
 
-        /**
-         * The gRPC channel that was opened only for this attempt, or null if the attempt uses a {@code FrameConnection}
-         * instead of gRPC.
-         */
-        private final @Nullable ManagedChannel channel;
-
-        private final ClientCall<LazilySerializedPayload, byte[]> call;
+        private final FramedClientCall call;
         private volatile ProgressWatchdog watchdog;
 
         /**
@@ -266,14 +236,9 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
 
         private boolean hasPermit;
 
-        Attempt(
-                SnapshotReader source,
-                String target,
-                @Nullable ManagedChannel channel,
-                ClientCall<LazilySerializedPayload, byte[]> call) {
+        Attempt(SnapshotReader source, String target, FramedClientCall call) {
             this.source = source;
             this.target = target;
-            this.channel = channel;
             this.call = call;
             this.watchdog = newWatchdog(config.snapshotStallTimeout);
         }
@@ -330,7 +295,7 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
             if (source.position() < held.heldBytes()) {
                 call.sendMessage(LazilySerializedPayload.of(
                         SnapshotChunk.CODEC, SnapshotChunk.of(held.heldBytes(), new byte[0])));
-                if (source.read(held.heldBytes(), channel == null).hasRemaining()) {
+                if (source.read(held.heldBytes()).hasRemaining()) {
                     checkAdvanced = true;
                     return;
                 }
@@ -410,9 +375,7 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
 
         private void sendNext() throws IOException {
             long before = source.position();
-            // The chunk's buffer may be reused only with Coracle's own framed protocol (channel == null), which encodes
-            // the chunk before sendMessage returns. gRPC may encode it later.
-            ByteBuffer piece = source.read(source.size(), channel == null);
+            ByteBuffer piece = source.read(source.size());
             if (piece.hasRemaining()) {
                 call.sendMessage(LazilySerializedPayload.of(SnapshotChunk.CODEC, SnapshotChunk.of(before, piece)));
             } else if (!source.endsAsDeclared()) {
@@ -440,11 +403,6 @@ public final class ChunkedSnapshotSender extends OutgoingSnapshot {
                 onCheckAdvanced();
             }
             watchdog.stop();
-            if (channel == null) {
-                framesFailed = verdict == null;
-            } else {
-                channel.shutdown();
-            }
             onClosed(failure(status), status);
         }
 

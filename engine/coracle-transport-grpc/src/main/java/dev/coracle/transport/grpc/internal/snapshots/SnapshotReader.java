@@ -12,7 +12,7 @@ final class SnapshotReader {
     private final int chunkBytes;
     private final CRC32C checksum = new CRC32C();
     private InputStream data;
-    private byte[] shared = {};
+    private byte[] chunk = {};
     private long position;
 
     SnapshotReader(SnapshotStore.Source source, int chunkBytes) {
@@ -40,16 +40,14 @@ final class SnapshotReader {
     }
 
     /**
-     * Reads the next chunk, but not beyond {@code end}. The chunk is empty at the end of the data.
-     *
-     * @param reusable whether the next call may overwrite the chunk
+     * Reads the next chunk, but not beyond {@code end}. The chunk is empty at the end of the data, and the next
+     * call overwrites it.
      */
-    ByteBuffer read(long end, boolean reusable) throws IOException {
+    ByteBuffer read(long end) throws IOException {
         int length = (int) Math.min(chunkBytes, end - position);
-        if (reusable && shared.length < length) {
-            shared = new byte[length];
+        if (chunk.length < length) {
+            chunk = new byte[length];
         }
-        byte[] chunk = reusable ? shared : new byte[length];
         int count = data.readNBytes(chunk, 0, length);
         checksum.update(chunk, 0, count);
         position += count;

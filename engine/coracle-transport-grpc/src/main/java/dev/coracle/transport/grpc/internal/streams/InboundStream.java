@@ -53,7 +53,6 @@ public final class InboundStream {
     private final InboundMessageDispatcher inbox;
     private final SingleThreadScheduler scheduler;
     private final PeerHandshakeValidator admission;
-    private final boolean acceptsFrames;
     private final InboundStreams streams;
     private final Codec<Batch> batchCodec;
     private final MultiGroupBatchCodec hostCodec;
@@ -78,7 +77,6 @@ public final class InboundStream {
             LocalGroupRegistry groups,
             SingleThreadScheduler scheduler,
             PeerHandshakeValidator admission,
-            boolean acceptsFrames,
             InboundStreams streams,
             ServerCall<byte[], LazilySerializedPayload> call) {
         this.config = config;
@@ -86,7 +84,6 @@ public final class InboundStream {
         this.inbox = groups.root.inbox;
         this.scheduler = scheduler;
         this.admission = admission;
-        this.acceptsFrames = acceptsFrames;
         this.streams = streams;
         this.call = call;
         batchCodec = new Batch.Format(config.messageCodec(), config.maxFrameMessages);
@@ -195,8 +192,7 @@ public final class InboundStream {
 
     private void sendVerdict(Verdict verdict) {
         call.sendMessage(LazilySerializedPayload.of(
-                HandshakeReply.CODEC,
-                new HandshakeReply(verdict, config.incarnation, acceptsFrames ? HandshakeReply.SNAPSHOTS : 0)));
+                HandshakeReply.CODEC, new HandshakeReply(verdict, config.incarnation, HandshakeReply.ALL_FRAMES)));
     }
 
     private void onBatch(Batch batch, long sender) {

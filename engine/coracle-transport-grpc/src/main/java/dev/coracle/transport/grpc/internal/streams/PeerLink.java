@@ -10,7 +10,6 @@ import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import dev.coracle.transport.grpc.internal.wire.Batch;
 import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
 import io.grpc.SynchronizationContext;
-import java.net.SocketAddress;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -94,12 +93,6 @@ public abstract class PeerLink {
 
     /** Returns whether a connection exists or is being established. If not, messages are dropped. */
     protected abstract boolean isConnected();
-
-    /**
-     * Returns the address at which the peer accepts snapshots over Coracle's own framed protocol, or null if it is not
-     * known to accept them. Thread-safe.
-     */
-    public abstract @Nullable SocketAddress snapshotAddress();
 
     /** Sends queued messages for as long as the connection accepts them. */
     protected abstract void pump();

@@ -10,37 +10,27 @@ import dev.coracle.transport.grpc.internal.local.LocalNodeIdentity;
 import dev.coracle.transport.grpc.internal.local.PeerHandshakeValidator;
 import dev.coracle.transport.grpc.internal.spi.RefusalCode;
 import dev.coracle.transport.grpc.internal.spi.Verdict;
-import dev.coracle.transport.grpc.internal.support.GrpcBufferThresholds;
 import dev.coracle.transport.grpc.internal.support.ProgressWatchdog;
 import dev.coracle.transport.grpc.internal.support.SingleThreadScheduler;
 import dev.coracle.transport.grpc.internal.support.TransportLogging;
-import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
 import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
 import dev.coracle.transport.grpc.internal.wire.HandshakeCodec;
 import dev.coracle.transport.grpc.internal.wire.HandshakeReply;
 import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
-import io.grpc.CallOptions;
 import io.grpc.ClientCall;
-import io.grpc.Grpc;
-import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.netty.util.NetUtil;
 import java.net.ConnectException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.SocketAddress;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends Raft messages to a Coracle node over one long-lived call, which carries a handshake followed by batches of
- * messages. Whenever the call is writable, the queued messages are sent as one frame.
- *
- * <p>The call starts over gRPC, which all releases support. If the peer's handshake response offers a
- * {@link FrameConnection}, the link switches to one before it sends any message.
+ * Sends Raft messages to a Coracle node over one long-lived {@link FrameConnection}, which carries a handshake followed
+ * by batches of messages. Whenever the connection is writable, the queued messages are sent as one frame.
  *
  * <p>DNS caches may keep the old IP address of a peer that has moved. If the peer is unreachable under its host name,
  * every second attempt therefore uses the source IP address of the peer's own connection to this node. That address
@@ -48,12 +38,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class StreamingPeerLink extends PeerLink {
     private static final Logger LOG = LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
-
-    /**
-     * The number of outgoing bytes that gRPC may buffer. Further messages wait in this link's bounded queue, and are
-     * later sent as one batch.
-     */
-    private static final int READY_BYTES = 256 << 10;
 
     /**
      * The delay before reconnecting after a connection was lost. If the peer's process is exiting, the delay gives it
@@ -66,14 +50,6 @@ public final class StreamingPeerLink extends PeerLink {
 
     private @Nullable Attempt current;
     private Verdict lastRefusal = Verdict.ACCEPTED;
-
-    /**
-     * Whether the last {@code FrameConnection} ended before the peer accepted its handshake. If so, the next connection
-     * attempt uses only gRPC.
-     */
-    private boolean framesFailed;
-
-    private volatile @Nullable SocketAddress snapshotAddress;
 
     private final Supplier<@Nullable InetAddress> source;
 
@@ -114,45 +90,30 @@ public final class StreamingPeerLink extends PeerLink {
 
     @Override
     protected void connect(String target) {
-        ManagedChannel channel = dialer.channel(target);
         HostPort named = HostPort.parse(target, "address");
         boolean isName = NetUtil.createByteArrayFromIpAddressString(named.host()) == null;
-        InetAddress guess = nameFailed && isName && dialer.supportsFrames() ? source.get() : null;
+        InetAddress guess = nameFailed && isName ? source.get() : null;
         nameFailed = guess == null;
-        if (guess != null) {
-            beginFrames(target, channel, new InetSocketAddress(guess, named.port()), guess);
-            return;
-        }
-        ClientCall<LazilySerializedPayload, byte[]> call = channel.newCall(
-                GrpcMethods.MESSAGES.client,
-                GrpcBufferThresholds.with(CallOptions.DEFAULT.withExecutor(Runnable::run), READY_BYTES));
-        begin(new Attempt(target, channel, call, null, null));
+        begin(target, guess);
     }
 
-    private void beginFrames(String target, ManagedChannel channel, SocketAddress remote, @Nullable InetAddress guess) {
+    private void begin(String target, @Nullable InetAddress guess) {
         FramedClientCall call =
-                dialer.newFramedCall(remote, target, FrameConnection.PREFACE, config.maxFrameBytes, Runnable::run);
-        begin(new Attempt(target, channel, call, remote, guess));
+                dialer.newFramedCall(target, guess, FrameConnection.PREFACE, config.maxFrameBytes, Runnable::run);
+        current = new Attempt(target, call, guess);
+        call.request(1);
+        call.sendMessage(LazilySerializedPayload.of(HandshakeCodec.INSTANCE, identity.handshakeWith(peer)));
         InetAddress own = identity.listenAddress.getAddress();
         if (!own.isAnyLocalAddress()) {
             // Tell the peer which IP address this node listens on. The peer cannot infer it from the connection,
             // because a machine with several IP addresses may connect from a different one.
             call.sendLocation(own);
         }
-    }
-
-    private void begin(Attempt attempt) {
-        current = attempt;
-        ClientCall<LazilySerializedPayload, byte[]> call = attempt.call;
-        call.start(attempt, new Metadata());
-        call.request(1);
-        call.sendMessage(LazilySerializedPayload.of(HandshakeCodec.INSTANCE, identity.handshakeWith(peer)));
+        call.start(current, new Metadata());
     }
 
     @Override
     protected void disconnect(String reason) {
-        framesFailed = false;
-        snapshotAddress = null;
         if (current != null) {
             Attempt attempt = current;
             current = null;
@@ -186,35 +147,19 @@ public final class StreamingPeerLink extends PeerLink {
     }
 
     @Override
-    public @Nullable SocketAddress snapshotAddress() {
-        return snapshotAddress;
-    }
-
-    @Override
     protected void pump() {
         Attempt attempt = current;
         if (attempt == null || !attempt.accepted) {
             return;
         }
         if (attempt.generation != dialer.generation()) {
-            replace(attempt);
+            // Reconnect without a backoff. Outgoing messages stay queued until the new connection is ready.
+            finish();
+            begin(attempt.target, attempt.guess);
             return;
         }
         while (!queue.isEmpty() && attempt.call.isReady()) {
             attempt.call.sendMessage(queue.nextFrame());
-        }
-    }
-
-    /**
-     * Ends the current connection and opens a new one immediately, without a backoff. Outgoing messages stay queued
-     * until the new connection is ready.
-     */
-    private void replace(Attempt attempt) {
-        finish();
-        if (attempt.framed == null) {
-            connect(attempt.target);
-        } else {
-            beginFrames(attempt.target, dialer.channel(attempt.target), attempt.framed, attempt.guess);
         }
     }
 
@@ -241,26 +186,13 @@ public final class StreamingPeerLink extends PeerLink {
         if (verdict.isAccepted()) {
             verdict = config.admission.admitReceiver(peer, reply.incarnation());
         }
-        SocketAddress remote = attempt.call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-        if (verdict.isAccepted()
-                && reply.frames() >= HandshakeReply.MESSAGES
-                && mayUseFrames(attempt)
-                && remote != null) {
-            finish();
-            beginFrames(attempt.target, attempt.channel, remote, null);
-            // The link is switching from gRPC to Coracle's own framed protocol. Keep reading from the gRPC call,
-            // because an unread response would keep that call open and its buffer allocated.
-            attempt.call.request(1);
-        } else if (verdict.isAccepted()) {
-            snapshotAddress = reply.frames() >= HandshakeReply.SNAPSHOTS ? attempt.framed : null;
+        if (verdict.isAccepted()) {
             onAccepted(attempt, reply.incarnation());
         } else if (attempt.guess != null) {
             // This attempt used a guessed IP address instead of the peer's host name. The node that refused the
             // handshake may therefore not be the peer, so treat the refusal as a failure to connect.
             abandon(attempt, "the peer is not at " + attempt.guess.getHostAddress() + " either");
         } else {
-            // Another node may have taken over the peer's IP address, so the next attempt resolves the name again.
-            dialer.discard(attempt.target, attempt.channel);
             if (verdict.code() == RefusalCode.RECEIVER) {
                 // A different node is listening at the peer's address. Also close the RPC connections to that address,
                 // because that node would otherwise keep getting requests that are meant for the peer.
@@ -278,10 +210,6 @@ public final class StreamingPeerLink extends PeerLink {
         return config.host && !verdict.isAccepted() && verdict.code() == RefusalCode.GROUP
                 ? Verdict.refused(RefusalCode.GROUP, PeerHandshakeValidator.otherSort(false))
                 : verdict;
-    }
-
-    private boolean mayUseFrames(Attempt attempt) {
-        return attempt.framed == null && !framesFailed && dialer.supportsFrames();
     }
 
     private void onAccepted(Attempt attempt, long incarnation) {
@@ -334,29 +262,12 @@ public final class StreamingPeerLink extends PeerLink {
     private void abandon(Attempt attempt, String reason) {
         if (attempt == current) {
             disconnect(reason);
-            lost(attempt, reason);
-        }
-    }
-
-    private void lost(Attempt attempt, String reason) {
-        framesFailed = attempt.framed != null && attempt.guess == null && !attempt.accepted;
-        snapshotAddress = null;
-        lost(reason);
-    }
-
-    private void onSilenceTimeout(Attempt attempt) {
-        if (attempt == current) {
-            // No keepalive has arrived in time, so the gRPC channel may be dead. Discard the channel, so that the next
-            // attempt opens a new one.
-            dialer.discard(attempt.target, attempt.channel);
-            abandon(attempt, "no keepalive for " + config.silenceTimeout.toMillis() + " ms");
+            lost(reason);
         }
     }
 
     private void onClose(Attempt attempt, Status status) {
-        if (GrpcStatusTranslator.isChannelFailure(status)) {
-            dialer.discard(attempt.target, attempt.channel);
-        }
+        dialer.checkLinkage(status);
         if (attempt == current) {
             current = null;
             attempt.end();
@@ -367,20 +278,16 @@ public final class StreamingPeerLink extends PeerLink {
                 wasAccepted = false;
                 queue.reportRefusedConnection();
             }
-            lost(attempt, status.isOk() ? "the peer ended the stream" : GrpcStatusTranslator.text(status));
+            lost(status.isOk() ? "the peer ended the stream" : GrpcStatusTranslator.text(status));
         }
     }
 
     /** One connection attempt and its call. The callbacks run on the event loops. */
     private final class Attempt extends ClientCall.Listener<byte[]> {
         final String target;
-        final ManagedChannel channel;
-        final ClientCall<LazilySerializedPayload, byte[]> call;
+        final FramedClientCall call;
         final ProgressWatchdog watchdog;
         final long generation = dialer.generation();
-
-        /** The remote address if this attempt uses Coracle's own framed protocol, or null if it uses gRPC. */
-        final @Nullable SocketAddress framed;
 
         /**
          * The IP address that this attempt uses because the peer was unreachable under its host name, or null if the
@@ -390,19 +297,12 @@ public final class StreamingPeerLink extends PeerLink {
 
         boolean accepted;
 
-        Attempt(
-                String target,
-                ManagedChannel channel,
-                ClientCall<LazilySerializedPayload, byte[]> call,
-                @Nullable SocketAddress framed,
-                @Nullable InetAddress guess) {
+        Attempt(String target, FramedClientCall call, @Nullable InetAddress guess) {
             this.guess = guess;
-            this.framed = framed;
             this.target = target;
-            this.channel = channel;
             this.call = call;
-            this.watchdog = new ProgressWatchdog(
-                    scheduler, config.silenceTimeout, () -> serial.execute(() -> onSilenceTimeout(this)));
+            Runnable onSilence = () -> abandon(this, "no keepalive for " + config.silenceTimeout.toMillis() + " ms");
+            this.watchdog = new ProgressWatchdog(scheduler, config.silenceTimeout, () -> serial.execute(onSilence));
         }
 
         void end() {

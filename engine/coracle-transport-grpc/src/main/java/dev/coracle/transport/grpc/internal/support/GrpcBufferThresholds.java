@@ -1,6 +1,5 @@
 package dev.coracle.transport.grpc.internal.support;
 
-import io.grpc.CallOptions;
 import io.grpc.ServerCall;
 import java.util.stream.Stream;
 
@@ -9,21 +8,13 @@ import java.util.stream.Stream;
  * this setting, the default of 32 KiB applies.
  */
 public final class GrpcBufferThresholds {
-    private static final boolean ON_CLIENTS = has(CallOptions.class, "withOnReadyThreshold");
-    private static final boolean ON_SERVERS = has(ServerCall.class, "setOnReadyThreshold");
+    private static final boolean SUPPORTED = Stream.of(ServerCall.class.getMethods())
+            .anyMatch(method -> method.getName().equals("setOnReadyThreshold"));
 
     private GrpcBufferThresholds() {}
 
-    private static boolean has(Class<?> type, String name) {
-        return Stream.of(type.getMethods()).anyMatch(method -> method.getName().equals(name));
-    }
-
-    public static CallOptions with(CallOptions options, int bytes) {
-        return ON_CLIENTS ? options.withOnReadyThreshold(bytes) : options;
-    }
-
     public static void set(ServerCall<?, ?> call, int bytes) {
-        if (ON_SERVERS) {
+        if (SUPPORTED) {
             call.setOnReadyThreshold(bytes);
         }
     }

@@ -25,14 +25,14 @@ public final class LenientHostNameVerifier extends ChannelInboundHandlerAdapter 
     }
 
     /**
-     * Adds this handler to the front of an outgoing connection's pipeline, if the JDK cannot verify certificates for
-     * the address's host name.
+     * Adds this handler to an outgoing connection's pipeline, if the JDK cannot verify certificates for the address's
+     * host name. The TLS handler must be added afterward.
      */
     public static void maybeInstall(ChannelPipeline pipeline, ChannelCredentials credentials, HostPort address) {
         if (!leavesHostsToJdk(credentials) || address.hasStandardHost()) {
             return;
         }
-        pipeline.addFirst(new ChannelInboundHandlerAdapter() {
+        pipeline.addLast(new ChannelInboundHandlerAdapter() {
             @Override
             public void channelActive(ChannelHandlerContext context) {
                 // Pass the event on first, because gRPC adds its TLS handler to the pipeline in response to it.

@@ -31,6 +31,13 @@ public final class TlsFailureMessages {
                 && ABANDONED.matcher(message(failure)).find();
     }
 
+    /** Returns whether either side has refused the other's certificate. */
+    public static boolean isAboutCertificate(@Nullable Throwable failure) {
+        return failure != null
+                && (causes(failure).anyMatch(CertificateException.class::isInstance)
+                        || CERTIFICATE_ALERT.matcher(message(failure)).find());
+    }
+
     /** Returns a one-line explanation of a failure, or null if TLS is not its cause. */
     public static @Nullable String describe(@Nullable Throwable failure) {
         if (failure == null || causes(failure).noneMatch(SSLException.class::isInstance)) {

@@ -1,5 +1,6 @@
 package dev.coracle.transport.grpc.internal.wire;
 
+import com.google.protobuf.CodedInputStream;
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.internal.Codec;
 import dev.coracle.codec.internal.Presence;
@@ -99,6 +100,16 @@ public record CallPart(
                 payload == null ? NO_BYTES : payload,
                 List.of(),
                 release);
+    }
+
+    /** Returns the number of a frame's first part, given the first bytes of the frame. */
+    public static long firstNumberIn(byte[] head) throws IOException {
+        CodedInputStream in = CodedInputStream.newInstance(head);
+        // The part's tag and length, and the number's tag.
+        for (int i = 0; i < 3; i++) {
+            in.readRawVarint32();
+        }
+        return in.readUInt64();
     }
 
     /**

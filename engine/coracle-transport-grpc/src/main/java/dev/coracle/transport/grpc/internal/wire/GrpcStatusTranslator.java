@@ -29,6 +29,9 @@ public final class GrpcStatusTranslator {
             "the connection was closed without a reason, as happens after a crash, between a node with TLS and one"
                     + " without, or with a certificate that is refused";
 
+    /** gRPC's description of a status whose cause, if it has one, gives the reason. */
+    public static final String IO_FAILURE = "io exception";
+
     private GrpcStatusTranslator() {}
 
     /**
@@ -101,9 +104,9 @@ public final class GrpcStatusTranslator {
                     + "; give the member's Raft address";
         }
         if (!reason.isEmpty()) {
-            text = text.equals("io exception") ? reason : text + " (" + reason + ")";
+            text = text.equals(IO_FAILURE) ? reason : text + " (" + reason + ")";
         }
-        if (text.equals("io exception")
+        if (text.equals(IO_FAILURE)
                 || text.equals("Network closed for unknown reason")
                 || text.startsWith("Connection closed while performing")
                 || cause instanceof ClosedChannelException) {

@@ -15,23 +15,13 @@ import java.io.IOException;
  *
  * @param verdict whether the handshake is accepted, and the reason if it is refused
  * @param incarnation the unique ID of the responding node's data directory
- * @param frames which traffic the responding node accepts over Coracle's own framed protocol: {@link #MESSAGES},
- *     {@link #SNAPSHOTS}, or 0 for none
+ * @param frames {@link #ALL_FRAMES} on a stream of messages, and otherwise 0
  */
 public record HandshakeReply(Verdict verdict, long incarnation, long frames) {
-    /**
-     * The value of {@code frames} by which a node says that it accepts Raft messages and requests over Coracle's own
-     * framed protocol, in addition to gRPC.
-     */
-    public static final long MESSAGES = 1;
+    /** Tells a caller that began with gRPC that it may use frames for messages, requests and snapshots. */
+    public static final long ALL_FRAMES = 2;
 
-    /**
-     * The value of {@code frames} by which a node says that it accepts snapshots over Coracle's own framed protocol, in
-     * addition to Raft messages and requests.
-     */
-    public static final long SNAPSHOTS = 2;
-
-    /** Creates the reply of a node that accepts only gRPC, and not Coracle's own framed protocol. */
+    /** Creates the reply to the handshake of a snapshot transfer. */
     public HandshakeReply(Verdict verdict, long incarnation) {
         this(verdict, incarnation, 0);
     }

@@ -231,13 +231,6 @@ class OutgoingCallsTest {
     }
 
     @Test
-    void aNodeWithoutBundlesGetsEachRequestAtOnce() {
-        var unused = List.of(send(1), send(2), send(3));
-        assertThat(frames).hasSize(3);
-        assertThat(bundles).isZero();
-    }
-
-    @Test
     void aRequestThatEndsWhileItWaitsIsNeverSent() {
         closeWindow();
         CompletableFuture<byte[]> hasty = add(3, 1, MILLI_NANOS, true);

@@ -83,7 +83,7 @@ class IncomingCallStreamTest {
         IncomingCallStream calls = new IncomingCallStream(
                 threads.timer,
                 threads,
-                new RequestDispatcher(10, 100, 100, true, RequestMemoryLimiter.PROCESS),
+                new RequestDispatcher(10, 100, 100, RequestMemoryLimiter.PROCESS),
                 new RpcService(config, new LocalGroupRegistry(config)),
                 1 << 20,
                 connection);

@@ -10,6 +10,7 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.channels.ClosedChannelException;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -26,7 +27,7 @@ class DialerTest {
         CompletableFuture<Status> outcome = new CompletableFuture<>();
         try (ServerSocket peer = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String address = "127.0.0.1:" + peer.getLocalPort();
-            dialer.newFramedCall(peer.getLocalSocketAddress(), address, FrameConnection.CALLS, 1024, Runnable::run)
+            dialer.newFramedCall(address, null, FrameConnection.CALLS, 1024, Runnable::run)
                     .start(
                             new ClientCall.Listener<>() {
                                 @Override
@@ -35,7 +36,7 @@ class DialerTest {
                                 }
                             },
                             new Metadata());
-            assertThat(outcome.get().toString()).contains("the connection was closed");
+            assertThat(outcome.get().getCause()).isInstanceOf(ClosedChannelException.class);
         }
     }
 }

@@ -82,8 +82,8 @@ public class FrameConnectionTest {
         return transport;
     }
 
-    private BreakableLine line(GrpcTransport target, boolean onlyGrpc) throws IOException {
-        BreakableLine line = new BreakableLine(target.boundAddress(), Long.MAX_VALUE, onlyGrpc);
+    private BreakableLine line(GrpcTransport target) throws IOException {
+        BreakableLine line = new BreakableLine(target.boundAddress(), Long.MAX_VALUE);
         opened.add(line);
         return line;
     }
@@ -113,24 +113,16 @@ public class FrameConnectionTest {
     }
 
     @Test
-    void nodesLeaveGrpcForFrames() throws Exception {
+    void nodesConnectWithFramesAlone() throws Exception {
         GrpcTransport a = open(config(1), new RecordingInbound());
-        BreakableLine line = line(open(config(2), inbound), false);
+        BreakableLine line = line(open(config(2), inbound));
         a.setPeer(2, line.address());
         greet(a, inbound, 1);
         assertThat(line.framed).hasValue(1);
         line.breakOff();
         greet(a, inbound, 2);
         assertThat(line.framed).as("after another beginning").hasValue(2);
-    }
-
-    @Test
-    void whereOnlyGrpcPassesItIsKept() throws Exception {
-        GrpcTransport a = open(config(1), new RecordingInbound());
-        BreakableLine line = line(open(config(2), inbound), true);
-        a.setPeer(2, line.address());
-        greet(a, inbound, 1);
-        assertThat(line.framed).hasValue(1);
+        assertThat(line.unframed).hasValue(0);
     }
 
     @Test
@@ -210,8 +202,7 @@ public class FrameConnectionTest {
                 public void onClosed(String trouble) {}
             };
             connection[0] = FrameConnection.opening(receiver, FrameConnection.PREFACE, length);
-            HostPort address = HostPort.parse("127.0.0.1:" + server.getLocalPort(), "address");
-            dialer.connect(server.getLocalSocketAddress(), address, connection[0]);
+            var unused = dialer.connect("127.0.0.1:" + server.getLocalPort(), null, connection[0]);
             try (Socket socket = server.accept()) {
                 socket.setSoTimeout(20_000);
                 DataInputStream in = new DataInputStream(socket.getInputStream());
@@ -323,7 +314,7 @@ public class FrameConnectionTest {
             assertThat(in.readByte()).isEqualTo(FrameConnection.MESSAGE);
             byte[] answer = in.readNBytes(in.readInt());
             assertThat(HandshakeReply.CODEC.decode(answer))
-                    .isEqualTo(new HandshakeReply(Verdict.ACCEPTED, 1001, HandshakeReply.SNAPSHOTS));
+                    .isEqualTo(new HandshakeReply(Verdict.ACCEPTED, 1001, HandshakeReply.ALL_FRAMES));
         }
     }
 

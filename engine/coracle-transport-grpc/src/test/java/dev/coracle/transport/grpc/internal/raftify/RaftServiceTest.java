@@ -223,7 +223,7 @@ class RaftServiceTest {
     @MethodSource("calls")
     void theClientWritesAndReadsRaftifysBytes(Golden golden) throws Exception {
         BlockingQueue<byte[]> requests = new LinkedBlockingQueue<>();
-        RequestDispatcher unary = new RequestDispatcher(10, 1 << 20, 1 << 20, false, RequestMemoryLimiter.PROCESS);
+        RequestDispatcher unary = new RequestDispatcher(10, 1 << 20, 1 << 20, RequestMemoryLimiter.PROCESS);
         Server raftify = NettyServerBuilder.forAddress(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), InsecureServerCredentials.create())
                 .directExecutor()

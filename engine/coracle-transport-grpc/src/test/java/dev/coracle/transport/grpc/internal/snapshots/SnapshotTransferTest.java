@@ -194,23 +194,6 @@ class SnapshotTransferTest {
         assertThat(sender.snapshots).as("more reports").isEmpty();
     }
 
-    @Test
-    void whereOnlyGrpcPassesASnapshotGoesByIt() throws Exception {
-        sending.put(METADATA, new byte[] {1, 2});
-        BreakableLine line =
-                new BreakableLine(open(config(2, receiving), receiver).boundAddress(), Long.MAX_VALUE);
-        opened.add(line);
-        GrpcTransport a = open(config(1, sending), sender);
-        a.setPeer(2, line.address());
-        FrameConnectionTest.greet(a, receiver, 1);
-        line.onlyGrpc = true;
-
-        a.send(0, install(1, 2));
-
-        assertThat(nextSnapshot()).isEqualTo(install(1, 2));
-        assertThat(line.framed).hasValue(2);
-    }
-
     private Message nextSnapshot() throws InterruptedException {
         Message next = receiver.next();
         while (next.type() != MessageType.INSTALL_SNAPSHOT) {
