@@ -194,7 +194,7 @@ class TlsConnectionsTest {
         assertThat(isAnswered(innocent)).isTrue();
         assertThat(isAnswered(connect(foreign, raft))).isFalse();
         assertThat(failure(caller, raft)).isNotEmpty();
-        assertThat(failure(caller, raft)).as("by gRPC after frames").isNotEmpty();
+        assertThat(failure(caller, raft)).as("on a new connection").isNotEmpty();
         // Returns when the member closes the connection.
         idle.getInputStream().transferTo(OutputStream.nullOutputStream());
         assertThat(closingLine()).contains("signed by CN=other");
@@ -209,7 +209,7 @@ class TlsConnectionsTest {
         Caller caller = caller(managers.channel());
         assertThat(failure(caller, raft)).isEmpty();
         managers.update(keys(after), trust(after));
-        // By frames, by gRPC, and on a new connection.
+        // On the open connection, and on new ones.
         assertThat(List.of(failure(caller, raft), failure(caller, raft), failure(caller, raft)))
                 .doesNotContain("")
                 .anyMatch(text -> text.contains("signed by CN=authority"));
@@ -230,14 +230,14 @@ class TlsConnectionsTest {
                 new byte[0],
                 Cluster.PATIENCE);
         SSLSocket socket = (SSLSocket) open(server.accept());
-        socket.setHandshakeApplicationProtocolSelector((unused, offered) -> "h2");
+        socket.setHandshakeApplicationProtocolSelector((unused, offered) -> offered.get(0));
         socket.getInputStream().skipNBytes(1);
 
         write(authorities, "other");
         own.refresh();
 
-        // An empty SETTINGS frame of HTTP/2, after which the request is sent.
-        socket.getOutputStream().write(new byte[] {0, 0, 0, 4, 0, 0, 0, 0, 0});
+        // An empty frame as the greeting, after which the request is sent.
+        socket.getOutputStream().write(new byte[5]);
         socket.getInputStream().transferTo(OutputStream.nullOutputStream());
         assertThatThrownBy(request::join).hasMessageContaining("signed by CN=authority");
     }
