@@ -6,6 +6,7 @@ import dev.coracle.Codec;
 import dev.coracle.InPlaceStateMachine;
 import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.checkpoint.InPlaceStateMachineLifecycle;
+import dev.coracle.internal.records.CodecSchema;
 import dev.coracle.node.Disk;
 import dev.coracle.sim.SimDisk;
 import dev.coracle.testkit.SimulatedCluster;
@@ -75,7 +76,9 @@ class InPlaceSimulationTest {
         Path replica = Path.of("/data/groups/1");
         files.createDurably(replica.getParent());
         OwnSum machine = new OwnSum();
-        new InPlaceStateMachineLifecycle(machine, machine, files, replica, List::of, new MemberLogger("")).beginEmpty();
+        new InPlaceStateMachineLifecycle(
+                        machine, machine, files, replica, List::of, () -> CodecSchema.EMPTY, new MemberLogger(""))
+                .beginEmpty();
         files.createDurably(replica.resolve("snap"));
 
         disk.crashKeeping(change -> false);

@@ -6,6 +6,7 @@ import dev.coracle.codec.internal.EtcdCodec;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.records.CodecSchema;
 import dev.coracle.internal.state.SnapshotHeader;
 import dev.coracle.internal.state.StateMachineSnapshotter.FrameworkStateReader;
 import dev.coracle.node.Disk;
@@ -44,8 +45,9 @@ record CleanStopMarker(Disk disk, Path directory) {
      * The facts that decide whether a marker may be used.
      *
      * @param startId the ID under which the writing process has recorded its start in the data directory
+     * @param records the records that the files may hold, as the writing process has declared them
      */
-    record Head(Owner owner, long startId, KeptState state, List<FileStamp> files) {
+    record Head(Owner owner, long startId, KeptState state, CodecSchema records, List<FileStamp> files) {
         private byte[] encode() {
             return new ByteWriter()
                     .int32(VERSION)
@@ -56,6 +58,7 @@ record CleanStopMarker(Disk disk, Path directory) {
                     .bytes(EtcdCodec.INSTANCE.snapshotMetadata().encode(state.snapshot()))
                     .int64(state.snapshotBytes())
                     .int64(state.logBytes())
+                    .bytes(records.encode())
                     .list(
                             files,
                             (file, out) -> out.text(file.name).int64(file.size).int64(file.modified))
@@ -69,10 +72,11 @@ record CleanStopMarker(Disk disk, Path directory) {
             long startId = in.int64("start");
             SnapshotMetadata snapshot = EtcdCodec.INSTANCE.snapshotMetadata().decode(in.bytes("snapshot"));
             KeptState state = new KeptState(applied, snapshot, in.int64("snapshotBytes"), in.int64("logBytes"));
+            CodecSchema records = CodecSchema.decode(in.bytes("records"));
             List<FileStamp> files =
                     in.list("files", file -> new FileStamp(file.text("name"), file.int64("size"), file.int64("time")));
             in.end("files");
-            return new Head(owner, startId, state, files);
+            return new Head(owner, startId, state, records, files);
         }
     }
 
@@ -97,7 +101,7 @@ record CleanStopMarker(Disk disk, Path directory) {
         }
         try (SnapshotStore.Source source = files().open(GROUP, ids.get(0))) {
             return Head.decode(source.metadata(), new ByteReader(SnapshotHeader.readSection("head", source.data())));
-        } catch (MalformedException | CodecException e) {
+        } catch (MalformedException | CodecException | IllegalArgumentException e) {
             throw new IOException(e.getMessage(), e);
         }
     }

@@ -5,6 +5,7 @@ import dev.coracle.StateMachine;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.MemberLogger;
+import dev.coracle.internal.records.CodecSchema;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.state.StateMachineSnapshotter;
 import dev.coracle.internal.world.World;
@@ -21,6 +22,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,12 +57,14 @@ public final class DiskStateMachineLifecycle implements StateMachineSnapshotter 
      *
      * @param stop stops the member because of a storage failure
      * @param worker a worker thread that may block on disk I/O
+     * @param snapshotRecords supplies the records that the state machine's snapshots were seen to use
      */
     public record MemberServices(
             Consumer<StorageException> stop,
             World.Worker worker,
             long electionNanos,
             PeerDiskStateMachineLookup others,
+            Supplier<CodecSchema> snapshotRecords,
             MemberLogger log) {}
 
     public DiskStateMachineLifecycle(

@@ -7,6 +7,8 @@ import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.checkpoint.CleanStopMarker.FileStamp;
 import dev.coracle.internal.checkpoint.CleanStopMarker.Head;
 import dev.coracle.internal.checkpoint.CleanStopMarker.Owner;
+import dev.coracle.internal.records.CodecSchema;
+import dev.coracle.internal.records.SnapshotCodecs;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.state.StateMachineSnapshotter;
 import dev.coracle.node.Disk;
@@ -39,7 +41,11 @@ public final class InPlaceStateMachineLifecycle implements StateMachineSnapshott
     private final DirectoryTree files;
     private final CleanStopMarker marker;
     private final Supplier<List<Long>> startIds;
+    private final Supplier<CodecSchema> snapshotRecords;
     private final MemberLogger log;
+
+    /** The codecs that the files may have been written with, by this process's {@code close} or an earlier one. */
+    private final SnapshotCodecs codecs = new SnapshotCodecs(false);
 
     private @Nullable KeptState kept;
 
@@ -48,6 +54,7 @@ public final class InPlaceStateMachineLifecycle implements StateMachineSnapshott
      *
      * @param observed the view of {@code machine} that takes and restores the snapshots
      * @param startIds supplies the IDs of the data directory's latest starts, ending with this process's
+     * @param snapshotRecords supplies the records that the state machine's snapshots were seen to use
      */
     public InPlaceStateMachineLifecycle(
             InPlaceStateMachine<?, ?> machine,
@@ -55,6 +62,7 @@ public final class InPlaceStateMachineLifecycle implements StateMachineSnapshott
             Disk disk,
             Path dataDirectory,
             Supplier<List<Long>> startIds,
+            Supplier<CodecSchema> snapshotRecords,
             MemberLogger log) {
         Path root = dataDirectory.resolve(StateMachineWorkingDirectory.NAME);
         this.machine = machine;
@@ -65,6 +73,7 @@ public final class InPlaceStateMachineLifecycle implements StateMachineSnapshott
         this.files = new DirectoryTree(disk, root.resolve(StateMachineWorkingDirectory.SUBDIRECTORY));
         this.marker = new CleanStopMarker(disk, root.resolve(CleanStopMarker.NAME));
         this.startIds = startIds;
+        this.snapshotRecords = snapshotRecords;
         this.log = log;
     }
 
@@ -106,11 +115,20 @@ public final class InPlaceStateMachineLifecycle implements StateMachineSnapshott
         if (!head.files().equals(stamps())) {
             return "they have changed since the member closed them";
         }
+        // Only a restore compares records with those that wrote the data.
+        if (!head.records().equals(currentSchemaWith(head.records()))) {
+            return "the state machine's records have changed";
+        }
         long first = head.state().snapshot().index() + 1;
         long last = head.state().applied().index();
         return skippedIndexes.stream().anyMatch(index -> first <= index && index <= last)
                 ? "they include a command that is to be skipped"
                 : null;
+    }
+
+    private CodecSchema currentSchemaWith(CodecSchema recorded) {
+        return codecs.noteClassesOf(recorded, machine.getClass().getClassLoader())
+                .schema();
     }
 
     private static Owner ownerOf(GroupMemberIdentity self) {
@@ -179,8 +197,11 @@ public final class InPlaceStateMachineLifecycle implements StateMachineSnapshott
     }
 
     @Override
+    @SuppressWarnings("try") // A scope is only closed.
     public void end() {
-        handle.end();
+        try (SnapshotCodecs.Scope unused = codecs.observe()) {
+            handle.end();
+        }
     }
 
     @Override
@@ -194,10 +215,12 @@ public final class InPlaceStateMachineLifecycle implements StateMachineSnapshott
         if (!handle.ended().getNow(false) || starts.isEmpty()) {
             return;
         }
+        CodecSchema records = currentSchemaWith(snapshotRecords.get());
         try {
             files.syncAll();
             // Creating the marker's directory also makes the name of the files' directory durable.
-            marker.write(new Head(ownerOf(self), starts.get(starts.size() - 1), state, stamps()), frameworkState);
+            marker.write(
+                    new Head(ownerOf(self), starts.get(starts.size() - 1), state, records, stamps()), frameworkState);
         } catch (IOException | StorageException e) {
             log.warn("the files in {} cannot be kept, so the next start restores them: {}", files.root(), e.toString());
         }

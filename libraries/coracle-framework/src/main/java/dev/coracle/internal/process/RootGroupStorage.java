@@ -64,7 +64,13 @@ record RootGroupStorage(
         FileSnapshotStore snapshots = FileSnapshotStore.open(world.disk(), directory.snapshots(), MemberStores.GROUP);
         if (settings.applied instanceof InPlaceStateMachine<?, ?> inPlace) {
             InPlaceStateMachineLifecycle lifecycle = new InPlaceStateMachineLifecycle(
-                    inPlace, machine, world.disk(), directory.path(), directory::startIds, member.log());
+                    inPlace,
+                    machine,
+                    world.disk(),
+                    directory.path(),
+                    directory::startIds,
+                    member.snapshotRecords(),
+                    member.log());
             return MemberStores.ofStreams(snapshots, lifecycle, () -> {
                 KeptState kept = lifecycle.kept();
                 return logOpener(kept == null ? snapshots : snapshots.trusting(kept.snapshot()))

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.internal.checkpoint.CleanStopMarker.FileStamp;
 import dev.coracle.internal.checkpoint.CleanStopMarker.Head;
 import dev.coracle.internal.checkpoint.CleanStopMarker.Owner;
+import dev.coracle.internal.records.CodecSchema;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.KeptState;
 import dev.coracle.raft.ConfState;
@@ -22,16 +23,17 @@ import org.junit.jupiter.api.io.TempDir;
 class CleanStopMarkerTest {
     private static final String FILE = "0000000000000003-000000000000002a.snap";
     private static final String VERSION_1 =
-            "08c7f3b1e70f127f0a6d00000064000000010000000000000011000000000000000200000000"
-                    + "0000003300000000000000440000000e0a080801080210052800100718020000000000001000"
-                    + "00000000000003840000000100000006612f622e646200000000000020000000000000000055"
-                    + "7374617465120e0a080801080210052800102a1803";
+            "08f38dd694071289010a770000006e0000000100000000000000110000000000000002000000"
+                    + "000000003300000000000000440000000e0a0808010802100528001007180200000000000010"
+                    + "0000000000000003840000000601a016d052010000000100000006612f622e64620000000000"
+                    + "00200000000000000000557374617465120e0a080801080210052800102a1803";
 
     private static final ConfState MEMBERS = new ConfState(List.of(1L, 2L), List.of(5L), List.of(), List.of(), false);
     private static final Head HEAD = new Head(
             new Owner(0x11, 2, 0x33),
             0x44,
             new KeptState(new SnapshotMetadata(42, 3, MEMBERS), new SnapshotMetadata(7, 2, MEMBERS), 4096, 900),
+            CodecSchema.EMPTY,
             List.of(new FileStamp("a/b.db", 8192, 0x55)));
 
     @TempDir

@@ -100,7 +100,13 @@ public final class HostWideReplicaStorage {
         long key = replica.key();
         if (applied instanceof InPlaceStateMachine<?, ?> inPlace) {
             InPlaceStateMachineLifecycle lifecycle = new InPlaceStateMachineLifecycle(
-                    inPlace, machine, disk, storage.directoryOf(key), directory::startIds, member.log());
+                    inPlace,
+                    machine,
+                    disk,
+                    storage.directoryOf(key),
+                    directory::startIds,
+                    member.snapshotRecords(),
+                    member.log());
             return MemberStores.ofStreams(
                     storage.snapshots(key), lifecycle, () -> openLog(replica, seed, lifecycle.kept()));
         }
