@@ -42,7 +42,7 @@ public sealed interface Op {
 
     /** Returns a transaction that runs the given operations atomically and unconditionally. */
     static Txn all(Op... operations) {
-        return when().then(operations);
+        return new Txn(List.of(), List.of(operations), List.of());
     }
 
     /**

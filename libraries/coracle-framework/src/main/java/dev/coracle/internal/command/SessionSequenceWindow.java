@@ -3,7 +3,6 @@ package dev.coracle.internal.command;
 import dev.coracle.SessionId;
 import dev.coracle.internal.state.ClientSessionTable;
 import dev.coracle.internal.state.EntryEnvelope;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,8 +12,11 @@ import org.jspecify.annotations.Nullable;
 public final class SessionSequenceWindow {
     private final SessionId id;
 
-    /** The sequence numbers of the commands that await a response. */
-    private final TreeSet<Long> pending = new TreeSet<>();
+    /** Whether each command from {@link #lowest} on awaits a response, by sequence number modulo the length. */
+    private final boolean[] pending = new boolean[ClientSessionTable.WINDOW];
+
+    /** The sequence number of the oldest pending command, or {@link #nextSequence} if there is none. */
+    private long lowest;
 
     private long nextSequence;
 
@@ -27,6 +29,7 @@ public final class SessionSequenceWindow {
 
     private SessionSequenceWindow(SessionId id, long nextSequence, long firstUnused) {
         this.id = id;
+        this.lowest = nextSequence;
         this.nextSequence = nextSequence;
         this.firstUnused = firstUnused;
     }
@@ -52,17 +55,21 @@ public final class SessionSequenceWindow {
      * pending command.
      */
     synchronized EntryEnvelope.@Nullable InSession acquire(byte[] command) {
-        long lowest = pending.isEmpty() ? nextSequence : pending.first();
         if (nextSequence - lowest >= ClientSessionTable.WINDOW) {
             return null;
         }
-        pending.add(nextSequence);
+        pending[Math.floorMod(nextSequence, pending.length)] = true;
         return new EntryEnvelope.InSession(id, nextSequence++, lowest, command);
     }
 
     /** Removes a completed command's sequence number from the session's set of pending commands. */
     synchronized void release(long sequence, boolean applied) {
-        pending.remove(sequence);
+        if (sequence >= lowest) {
+            pending[Math.floorMod(sequence, pending.length)] = false;
+        }
+        while (lowest != nextSequence && !pending[Math.floorMod(lowest, pending.length)]) {
+            lowest++;
+        }
         if (applied) {
             firstUnused = Math.min(firstUnused, sequence + ClientSessionTable.WINDOW);
         }

@@ -9,10 +9,11 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.LinkedList;
 import java.util.List;
+import java.util.ListIterator;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -100,7 +101,7 @@ public final class ClientSessionTable {
      * @param size the size of the encoded result, or a negative size marker
      * @param result the encoded result, or null if it is too large or could not be encoded
      */
-    private record Answer(long index, int checksum, int size, byte @Nullable [] result) {
+    private record Answer(long sequence, long index, int checksum, int size, byte @Nullable [] result) {
         int countedBytes() {
             return OVERHEAD_BYTES + (result == null ? 0 : result.length);
         }
@@ -108,7 +109,13 @@ public final class ClientSessionTable {
 
     private static final class Session {
         final SessionId id;
-        final TreeMap<Long, Answer> answers = new TreeMap<>();
+
+        /**
+         * The cached outcomes by ascending sequence number. Unlike an array, a linked list shrinks when it is drained.
+         */
+        @SuppressWarnings("JdkObsolete")
+        final List<Answer> answers = new LinkedList<>();
+
         /** The lowest sequence number for which the session's client still awaits a response. */
         long lowest = 1;
 
@@ -118,8 +125,20 @@ public final class ClientSessionTable {
             this.id = id;
         }
 
+        /** Returns an iterator that is positioned before the first outcome with this or a higher sequence number. */
+        ListIterator<Answer> from(long sequence) {
+            ListIterator<Answer> position = answers.listIterator(answers.size());
+            while (position.hasPrevious()) {
+                if (position.previous().sequence < sequence) {
+                    position.next();
+                    break;
+                }
+            }
+            return position;
+        }
+
         long unknownSizes() {
-            return answers.values().stream()
+            return answers.stream()
                     .filter(answer -> answer.size == UNKNOWN_SIZE)
                     .count();
         }
@@ -128,7 +147,7 @@ public final class ClientSessionTable {
             Session copy = new Session(id);
             copy.lowest = lowest;
             copy.bytes = bytes;
-            copy.answers.putAll(answers);
+            copy.answers.addAll(answers);
             return copy;
         }
     }
@@ -154,9 +173,8 @@ public final class ClientSessionTable {
                 out.writeLong(session.id.nonce());
                 out.writeLong(session.lowest);
                 out.writeInt(session.answers.size());
-                for (Map.Entry<Long, Answer> numbered : session.answers.entrySet()) {
-                    Answer answer = numbered.getValue();
-                    out.writeLong(numbered.getKey());
+                for (Answer answer : session.answers) {
+                    out.writeLong(answer.sequence);
                     out.writeLong(answer.index);
                     out.writeInt(answer.checksum);
                     out.writeInt(answer.size);
@@ -266,8 +284,9 @@ public final class ClientSessionTable {
                     "sequence: " + sequence + " is below " + session.lowest + ", the lowest that session " + session.id
                             + " still waits for; whether it was applied is not known any more");
         }
-        Answer answer = session.answers.get(sequence);
-        if (answer != null) {
+        ListIterator<Answer> later = session.from(sequence);
+        Answer answer = later.hasNext() ? later.next() : null;
+        if (answer != null && answer.sequence == sequence) {
             return duplicateOutcome(session, sequence, answer, command);
         }
         if (sequence - session.lowest >= WINDOW) {
@@ -311,12 +330,10 @@ public final class ClientSessionTable {
             return;
         }
         session.lowest = lowest;
-        Iterator<Answer> acknowledged = session.answers.headMap(lowest).values().iterator();
-        while (acknowledged.hasNext()) {
-            Answer answer = acknowledged.next();
+        while (!session.answers.isEmpty() && session.answers.get(0).sequence < lowest) {
+            Answer answer = session.answers.remove(0);
             addBytes(session, -answer.countedBytes());
             unknownSizes -= answer.size == UNKNOWN_SIZE ? 1 : 0;
-            acknowledged.remove();
         }
     }
 
@@ -349,8 +366,8 @@ public final class ClientSessionTable {
 
     private void cache(EntryEnvelope.InSession command, long index, int size, byte @Nullable [] result) {
         Session session = Objects.requireNonNull(sessions.get(command.session().index()));
-        Answer answer = new Answer(index, checksum(command.payload()), size, result);
-        session.answers.put(command.sequence(), answer);
+        Answer answer = new Answer(command.sequence(), index, checksum(command.payload()), size, result);
+        session.from(answer.sequence).add(answer);
         addBytes(session, answer.countedBytes());
         expire();
     }
@@ -361,8 +378,8 @@ public final class ClientSessionTable {
     }
 
     private void expire() {
-        Iterator<Session> eldest = sessions.values().iterator();
         while (sessions.size() > 1 && (sessions.size() > MAX_SESSIONS || bytes > MAX_BYTES)) {
+            Iterator<Session> eldest = sessions.values().iterator();
             release(eldest.next());
             eldest.remove();
         }
@@ -414,8 +431,8 @@ public final class ClientSessionTable {
                 int checksum = in.int32("checksum");
                 int size = in.int32("size");
                 byte[] result = in.bool("kept") ? section.next(section.count("result", 1)) : null;
-                Answer answer = new Answer(index, checksum, size, result);
-                session.answers.put(sequence, answer);
+                Answer answer = new Answer(sequence, index, checksum, size, result);
+                session.answers.add(answer);
                 session.bytes += answer.countedBytes();
             }
             read.put(session.id.index(), session);

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -64,24 +65,25 @@ final class ClientSessionPool {
                 drop(slot);
                 reply.completeExceptionally(thrown);
             };
-            scheduler.whenAnswered(
-                    slot.session,
-                    openTimeout,
-                    (session, notOpened) -> {
-                        if (notOpened == null) {
-                            Duration timeout = timeLeft.get();
-                            scheduler.whenAnswered(
-                                    session.propose(command, timeout),
-                                    timeout,
-                                    (result, failure) -> onAnswer(slot, result, failure, reply),
-                                    onError);
-                        } else {
-                            drop(slot);
-                            reply.completeExceptionally(notSent(RaftException.of(notOpened)));
-                        }
-                    },
-                    onError);
-        } catch (Error thrown) {
+            BiConsumer<ClientSession<Request, StoreResponse>, @Nullable Throwable> send = (session, notOpened) -> {
+                if (notOpened == null) {
+                    Duration timeout = timeLeft.get();
+                    scheduler.whenAnswered(
+                            session.propose(command, timeout),
+                            scheduler.nanoTime() + timeout.toNanos(),
+                            (result, failure) -> onAnswer(slot, result, failure, reply),
+                            onError);
+                } else {
+                    drop(slot);
+                    reply.completeExceptionally(notSent(RaftException.of(notOpened)));
+                }
+            };
+            if (slot.session.isDone() && !slot.session.isCompletedExceptionally()) {
+                send.accept(slot.session.join(), null);
+            } else {
+                scheduler.whenAnswered(slot.session, scheduler.nanoTime() + openTimeout.toNanos(), send, onError);
+            }
+        } catch (RuntimeException | Error thrown) {
             drop(slot);
             throw thrown;
         }

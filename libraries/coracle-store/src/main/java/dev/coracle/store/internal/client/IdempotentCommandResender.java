@@ -64,7 +64,7 @@ public final class IdempotentCommandResender {
             latestTerm = term;
             scheduler.whenAnswered(
                     copy,
-                    timeLeft,
+                    deadlineNanos,
                     (reply, failure) -> onAnswer(reply, failure, last),
                     StoreCallbackScheduler.failing(outcome));
         }

@@ -170,8 +170,9 @@ public final class LongPollSender {
                         ? CompletableFuture.failedFuture(StoreExceptionFactory.stopped())
                         : cluster.poll(poll.question, poll.timeout);
                 poll.sent = sent;
+                long endNanos = scheduler.nanoTime() + poll.timeout.toNanos();
                 scheduler.whenAnswered(
-                        sent, poll.timeout, (reply, failure) -> onAnswer(poll, reply, failure), thrown -> putOff(poll));
+                        sent, endNanos, (reply, failure) -> onAnswer(poll, reply, failure), thrown -> putOff(poll));
             } catch (RuntimeException | Error thrown) {
                 release(poll);
                 throw thrown;

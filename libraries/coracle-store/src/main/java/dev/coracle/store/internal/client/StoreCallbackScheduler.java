@@ -2,7 +2,6 @@ package dev.coracle.store.internal.client;
 
 import dev.coracle.RaftException;
 import dev.coracle.internal.world.World;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -107,14 +106,14 @@ public final class StoreCallbackScheduler implements AutoCloseable {
 
     /**
      * Runs a callback when a request to the Raft member or client completes. An internal error in the member or client
-     * can leave the request pending well after its timeout. This method then fails it with an unknown outcome.
+     * can leave the request pending well after its deadline. This method then fails it with an unknown outcome.
      */
     <T> void whenAnswered(
             CompletableFuture<T> request,
-            Duration timeout,
+            long deadlineNanos,
             BiConsumer<T, @Nullable Throwable> step,
             Consumer<Throwable> onError) {
-        Dependent<T> dependent = new Dependent<>(request, step, onError, nanoTime() + timeout.toNanos());
+        Dependent<T> dependent = new Dependent<>(request, step, onError, deadlineNanos);
         register(dependent, dependent::attach);
     }
 
@@ -154,7 +153,7 @@ public final class StoreCallbackScheduler implements AutoCloseable {
      * Returns a copy of the given future to hand to the application. Callbacks on the copy may block. The given future
      * must complete eventually.
      */
-    public <T> CompletableFuture<T> forApplication(CompletableFuture<T> future) {
+    public <T> StoreResultFuture<T> forApplication(CompletableFuture<T> future) {
         StoreResultFuture<T> copy = new StoreResultFuture<>(callbacks());
         whenDone(future, () -> copy.publish(future));
         return copy;
@@ -168,8 +167,7 @@ public final class StoreCallbackScheduler implements AutoCloseable {
      *     the application cancels or completes the copy first. Must be idempotent
      */
     public <T> CompletableFuture<T> forApplication(CompletableFuture<T> future, Runnable onUndelivered) {
-        StoreResultFuture<T> copy = new StoreResultFuture<>(callbacks());
-        whenDone(future, () -> copy.publish(future));
+        StoreResultFuture<T> copy = forApplication(future);
         whenDone(copy.outcome, () -> {
             if (!haveSameValue(copy.outcome, future)) {
                 onUndelivered.run();
@@ -298,17 +296,31 @@ public final class StoreCallbackScheduler implements AutoCloseable {
          */
         void check(long nowNanos) {}
 
+        /** Runs this step's action with its trace, unless it has begun already. Never throws. */
+        <T> boolean perform(BiConsumer<T, @Nullable Throwable> action, T value, @Nullable Throwable failure) {
+            try {
+                if (maybeBegin()) {
+                    StoreCallTrace former = StoreCallTrace.swap(call);
+                    try {
+                        action.accept(value, failure);
+                    } finally {
+                        StoreCallTrace.swap(former);
+                    }
+                    forget(this);
+                }
+            } catch (Throwable error) {
+                thrown = error;
+                if (isClosed()) {
+                    recover(error);
+                }
+            }
+            return true;
+        }
+
         synchronized boolean maybeBegin() {
             boolean first = !begun;
             begun = true;
             return first;
-        }
-
-        void fail(Throwable error) {
-            thrown = error;
-            if (isClosed()) {
-                recover(error);
-            }
         }
 
         void recover(Throwable error) {
@@ -322,28 +334,16 @@ public final class StoreCallbackScheduler implements AutoCloseable {
     }
 
     private final class Delayed extends Step implements Runnable {
-        private final Runnable action;
+        private final BiConsumer<Boolean, @Nullable Throwable> action;
 
         Delayed(Runnable action, Consumer<Throwable> onError) {
             super(onError);
-            this.action = action;
+            this.action = (value, failure) -> action.run();
         }
 
         @Override
         public void run() {
-            try {
-                if (maybeBegin()) {
-                    StoreCallTrace former = StoreCallTrace.swap(call);
-                    try {
-                        action.run();
-                    } finally {
-                        StoreCallTrace.swap(former);
-                    }
-                    forget(this);
-                }
-            } catch (Throwable error) {
-                fail(error);
-            }
+            perform(action, true, null);
         }
     }
 
@@ -370,24 +370,7 @@ public final class StoreCallbackScheduler implements AutoCloseable {
         }
 
         void attach() {
-            var unused = future.handle(this::run);
-        }
-
-        private boolean run(T value, @Nullable Throwable failure) {
-            try {
-                if (maybeBegin()) {
-                    StoreCallTrace former = StoreCallTrace.swap(call);
-                    try {
-                        action.accept(value, failure);
-                    } finally {
-                        StoreCallTrace.swap(former);
-                    }
-                    forget(this);
-                }
-            } catch (Throwable error) {
-                fail(error);
-            }
-            return true;
+            var unused = future.handle((value, failure) -> perform(action, value, failure));
         }
 
         @Override

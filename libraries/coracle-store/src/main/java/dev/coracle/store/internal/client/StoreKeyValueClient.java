@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -73,32 +74,24 @@ public final class StoreKeyValueClient implements Keys {
                 requests, watches, forApplication, traces, Objects.requireNonNull(value, "consistency"));
     }
 
-    private <T, R> CompletableFuture<R> result(CompletableFuture<T> reply, Function<T, R> function) {
-        CompletableFuture<R> result = requests.scheduler().map(reply, function);
-        return forApplication ? requests.scheduler().forApplication(result) : result;
-    }
-
     @Override
     public CompletableFuture<Result.Get> get(Op.Get get) {
         return get.sort() == Op.Get.Sort.KEY && !get.descending()
-                ? result(
-                        traces.of(RequestObserver.Kind.QUERY, () -> PagedKeyRangeRead.of(requests, get, consistency)),
+                ? call(
+                        RequestObserver.Kind.QUERY,
+                        receiver -> PagedKeyRangeRead.start(requests, get, consistency, receiver),
                         PagedKeyRangeRead.Content::result)
-                : only(
-                        traces.of(
-                                RequestObserver.Kind.QUERY,
-                                () -> requests.ask(new Request.Read(Op.all(get)), consistency)),
-                        Result.Get.class);
+                : ask(new Request.Read(Op.all(get)), consistency, reply -> (Result.Get) onlyResultOf(reply));
     }
 
     @Override
     public CompletableFuture<Result.Put> put(Op.Put put) {
-        return only(write(Op.all(put)), Result.Put.class);
+        return once(new Request.Write(Op.all(put)), reply -> (Result.Put) onlyResultOf(reply));
     }
 
     @Override
     public CompletableFuture<Result.Delete> delete(Op.Delete delete) {
-        return only(write(Op.all(delete)), Result.Delete.class);
+        return once(new Request.Write(Op.all(delete)), reply -> (Result.Delete) onlyResultOf(reply));
     }
 
     @Override
@@ -109,54 +102,73 @@ public final class StoreKeyValueClient implements Keys {
         } catch (StoreException refusal) {
             return CompletableFuture.failedFuture(refusal);
         }
-        return result(
-                StoreRequestValidator.mayWrite(txn) ? write(txn) : ask(new Request.Read(txn)),
-                reply -> ((StoreResponse.Ran) reply).result());
-    }
-
-    private CompletableFuture<StoreResponse> write(Op.Txn txn) {
-        return once(new Request.Write(txn));
-    }
-
-    private CompletableFuture<StoreResponse> once(Request.Command command) {
-        return traces.of(RequestObserver.Kind.COMMAND, () -> requests.once(command, requests.timeout()));
-    }
-
-    private CompletableFuture<StoreResponse> ask(Request.Question question) {
-        return traces.of(RequestObserver.Kind.QUERY, () -> requests.ask(question));
-    }
-
-    private <T extends Result> CompletableFuture<T> only(CompletableFuture<StoreResponse> ran, Class<T> type) {
-        return result(
-                ran,
-                reply ->
-                        type.cast(((StoreResponse.Ran) reply).result().results().get(0)));
+        return StoreRequestValidator.mayWrite(txn)
+                ? once(new Request.Write(txn), StoreKeyValueClient::resultOf)
+                : ask(new Request.Read(txn), Consistency.LINEARIZABLE, StoreKeyValueClient::resultOf);
     }
 
     @Override
     public CompletableFuture<Long> compact(long revision) {
-        return result(once(new Request.Compact(revision)), StoreKeyValueClient::revisionOf);
+        return once(new Request.Compact(revision), StoreKeyValueClient::revisionOf);
     }
 
     @Override
     public CompletableFuture<Lease> grant(Duration ttl) {
-        return result(
-                once(new Request.Grant(0, StoreRequestValidator.ttlMillis("ttl", ttl))), StoreKeyValueClient::leaseOf);
+        return once(new Request.Grant(0, StoreRequestValidator.ttlMillis("ttl", ttl)), StoreKeyValueClient::leaseOf);
     }
 
     @Override
     public CompletableFuture<Lease> renew(long lease) {
-        return result(once(new Request.Renew(lease)), StoreKeyValueClient::leaseOf);
+        return once(new Request.Renew(lease), StoreKeyValueClient::leaseOf);
     }
 
     @Override
     public CompletableFuture<Long> revoke(long lease) {
-        return result(once(new Request.Revoke(lease)), StoreKeyValueClient::revisionOf);
+        return once(new Request.Revoke(lease), StoreKeyValueClient::revisionOf);
     }
 
     @Override
     public CompletableFuture<Lease> lease(long lease) {
-        return result(ask(new Request.Inspect(lease, true)), StoreKeyValueClient::leaseOf);
+        return ask(new Request.Inspect(lease, true), Consistency.LINEARIZABLE, StoreKeyValueClient::leaseOf);
+    }
+
+    private <R> CompletableFuture<R> once(Request.Command command, Function<StoreResponse, R> function) {
+        return call(
+                RequestObserver.Kind.COMMAND,
+                receiver -> requests.once(command, requests.timeout(), receiver),
+                function);
+    }
+
+    private <R> CompletableFuture<R> ask(
+            Request.Question question, Consistency wanted, Function<StoreResponse, R> function) {
+        return call(RequestObserver.Kind.QUERY, receiver -> requests.ask(question, wanted, receiver), function);
+    }
+
+    /** Starts a traced request, and returns a future of the function's result for its response. */
+    private <T, R> CompletableFuture<R> call(
+            RequestObserver.Kind kind, Consumer<Receiver<T>> request, Function<T, R> function) {
+        CompletableFuture<R> result =
+                forApplication ? new StoreResultFuture<>(requests.scheduler().callbacks()) : new CompletableFuture<>();
+        return traces.of(kind, () -> {
+            request.accept((reply, failure) -> {
+                R value = reply == null ? null : function.apply(reply);
+                Throwable wrapped = failure == null ? null : new CompletionException(failure);
+                if (result instanceof StoreResultFuture<R> shown) {
+                    shown.publish(value, wrapped);
+                } else {
+                    Receiver.complete(result, value, wrapped);
+                }
+            });
+            return result;
+        });
+    }
+
+    private static Result.Txn resultOf(StoreResponse reply) {
+        return ((StoreResponse.Ran) reply).result();
+    }
+
+    private static Result onlyResultOf(StoreResponse reply) {
+        return resultOf(reply).results().get(0);
     }
 
     private static long revisionOf(StoreResponse reply) {

@@ -31,7 +31,7 @@ public final class StoreRequestSender {
     private final StoreCallbackScheduler scheduler;
     private final Duration timeout;
     private final ClientSessionPool sessions;
-    private final PendingRequestQuota quota;
+    private final PendingRequestQuota quota = new PendingRequestQuota();
     private final LongPollSender polls;
     private final StoreCallTracer traces;
     private final AtomicLong nextWarningNanos;
@@ -47,7 +47,6 @@ public final class StoreRequestSender {
         this.scheduler = scheduler;
         this.timeout = timeout;
         sessions = new ClientSessionPool(cluster, scheduler, timeout);
-        quota = new PendingRequestQuota(32 << 20, scheduler);
         polls = new LongPollSender(cluster, scheduler, this::hasStopped, this::warnOfRetry);
         nextWarningNanos = new AtomicLong(scheduler.nanoTime());
     }
@@ -66,12 +65,17 @@ public final class StoreRequestSender {
      * at most once.
      */
     public CompletableFuture<StoreResponse> once(Request.Command command, Duration limit) {
-        return send(command, limit, timeLeft -> sessions.propose(command, timeLeft));
+        return Receiver.toFuture(receiver -> once(command, limit, receiver));
+    }
+
+    void once(Request.Command command, Duration limit, Receiver<StoreResponse> receiver) {
+        new Call(timeLeft -> sessions.propose(command, timeLeft), limit, receiver).send(command);
     }
 
     /** Proposes a command without a session. An unknown outcome is reported to the caller. */
     public CompletableFuture<StoreResponse> propose(Request.Command command, Duration limit) {
-        return send(command, limit, timeLeft -> cluster.propose(command, timeLeft.get()));
+        Sender sender = timeLeft -> cluster.propose(command, timeLeft.get());
+        return Receiver.toFuture(receiver -> new Call(sender, limit, receiver).send(command));
     }
 
     /**
@@ -79,18 +83,16 @@ public final class StoreRequestSender {
      * changes.
      */
     public CompletableFuture<StoreResponse> repeat(Request.Command command, Duration limit) {
-        return send(
-                command,
-                limit,
-                timeLeft -> IdempotentCommandResender.send(cluster, scheduler, command, timeLeft.get()));
+        Sender sender = timeLeft -> IdempotentCommandResender.send(cluster, scheduler, command, timeLeft.get());
+        return Receiver.toFuture(receiver -> new Call(sender, limit, receiver).send(command));
     }
 
     public CompletableFuture<StoreResponse> ask(Request.Question question) {
-        return ask(question, Consistency.LINEARIZABLE);
+        return Receiver.toFuture(receiver -> ask(question, Consistency.LINEARIZABLE, receiver));
     }
 
-    public CompletableFuture<StoreResponse> ask(Request.Question question, Consistency consistency) {
-        return send(question, timeout, timeLeft -> cluster.ask(question, consistency, timeLeft.get()));
+    void ask(Request.Question question, Consistency consistency, Receiver<StoreResponse> receiver) {
+        new Call(timeLeft -> cluster.ask(question, consistency, timeLeft.get()), timeout, receiver).send(question);
     }
 
     /**
@@ -98,7 +100,8 @@ public final class StoreRequestSender {
      * that verify that this process still holds its locks.
      */
     public CompletableFuture<StoreResponse> check(Request.Question question, Duration limit) {
-        return begin(timeLeft -> cluster.ask(question, Consistency.LINEARIZABLE, timeLeft.get()), limit);
+        Sender sender = timeLeft -> cluster.ask(question, Consistency.LINEARIZABLE, timeLeft.get());
+        return Receiver.toFuture(receiver -> new Call(sender, limit, receiver).begin());
     }
 
     public StoreCallTracer traces() {
@@ -152,93 +155,122 @@ public final class StoreRequestSender {
         CompletableFuture<StoreResponse> send(Supplier<Duration> timeLeft);
     }
 
-    private CompletableFuture<StoreResponse> send(Request request, Duration limit, Sender sender) {
-        int sizeBytes;
-        try {
-            sizeBytes = Wire.check(request);
-        } catch (StoreException refusal) {
-            return CompletableFuture.failedFuture(refusal);
-        }
-        Sender paced = timeLeft -> cluster.pace(request, () -> sender.send(timeLeft));
-        return request instanceof Request.Renew
-                ? begin(sender, limit)
-                : quota.within(sizeBytes, () -> begin(paced, limit));
-    }
+    /** One request, from its first attempt to its outcome. Its steps run one at a time. */
+    private final class Call {
+        private final Duration limit;
+        private final Receiver<StoreResponse> receiver;
+        private Sender sender;
+        private long deadlineNanos;
 
-    private CompletableFuture<StoreResponse> begin(Sender sender, Duration limit) {
-        CompletableFuture<StoreResponse> outcome = new CompletableFuture<>();
-        try {
-            tryOnce(sender, scheduler.nanoTime() + limit.toNanos(), outcome);
-        } catch (Error thrown) {
-            StoreCallbackScheduler.failing(outcome).accept(thrown);
-        }
-        return outcome;
-    }
+        /** This request's share of the quota in bytes, or -1 if it holds none. */
+        private int shareBytes = -1;
 
-    private void tryOnce(Sender sender, long deadlineNanos, CompletableFuture<StoreResponse> outcome) {
-        if (hasStopped()) {
-            outcome.completeExceptionally(StoreExceptionFactory.stopped());
-            return;
+        Call(Sender sender, Duration limit, Receiver<StoreResponse> receiver) {
+            this.sender = sender;
+            this.limit = limit;
+            this.receiver = receiver;
         }
-        Supplier<Duration> timeLeft = () -> Duration.ofNanos(Math.max(1, deadlineNanos - scheduler.nanoTime()));
-        scheduler.whenAnswered(
-                sender.send(timeLeft),
-                // Allow extra time for the response, because a client session may have to be opened before the request
-                // is sent.
-                timeLeft.get().plus(timeout),
-                (reply, failure) -> {
-                    if (failure != null) {
-                        onFailure(failure, sender, deadlineNanos, outcome);
-                    } else if (reply instanceof StoreResponse.Refused refused) {
-                        outcome.completeExceptionally(new StoreException(refused.kind(), refused.text()));
-                    } else {
-                        outcome.complete(reply);
-                    }
-                },
-                StoreCallbackScheduler.failing(outcome));
-    }
 
-    private void onFailure(
-            Throwable failure, Sender sender, long deadlineNanos, CompletableFuture<StoreResponse> outcome) {
-        RaftException raft = RaftException.of(failure);
-        boolean expired = raft.kind() == RaftException.Kind.SESSION_EXPIRED
-                && raft.certainty() != RaftException.Certainty.UNKNOWN;
-        if (!expired && !StoreErrorMessagePrefix.STARTING.matches(failure)) {
-            outcome.completeExceptionally(StoreExceptionFactory.orFull(raft));
-        } else if (deadlineNanos - scheduler.nanoTime() <= PAUSE_NANOS) {
-            if (expired) {
-                outcome.completeExceptionally(
-                        StoreExceptionFactory.retryable(raft.kind(), String.valueOf(raft.getMessage())));
-            } else {
-                failAsNotStarted(outcome);
+        /** Validates the request, and sends it within this process's limits. Lease renewals are not limited. */
+        void send(Request request) {
+            try {
+                int sizeBytes = Wire.check(request);
+                if (!(request instanceof Request.Renew)) {
+                    Sender unpaced = sender;
+                    sender = timeLeft -> cluster.pace(request, () -> unpaced.send(timeLeft));
+                    quota.take(sizeBytes);
+                    shareBytes = sizeBytes;
+                }
+            } catch (StoreException | RaftException refusal) {
+                end(null, refusal);
+                return;
             }
-        } else {
-            scheduler.schedule(
-                    () -> tryOnce(sender, deadlineNanos, outcome),
-                    expired ? 0 : PAUSE_NANOS,
-                    StoreCallbackScheduler.failing(outcome));
+            begin();
         }
-    }
 
-    /**
-     * Fails a request because the store has not started. If the local member is still waiting for other initial
-     * members, the error message names them. That message is taken from a status request to the member, which fails for
-     * the same reason.
-     */
-    private void failAsNotStarted(CompletableFuture<StoreResponse> outcome) {
-        CompletableFuture<?> status = cluster.member()
-                .filter(member -> member.term() == 0)
-                .<CompletableFuture<?>>map(Raft::statusAsync)
-                .orElseGet(() -> CompletableFuture.completedFuture(true));
-        scheduler.whenAnswered(
-                status,
-                Duration.ofNanos(PAUSE_NANOS),
-                (unused, failure) -> outcome.completeExceptionally(StoreExceptionFactory.retryable(
-                        RaftException.Kind.NO_LEADER,
-                        failure != null && RaftException.of(failure).kind() == RaftException.Kind.NO_LEADER
-                                ? String.valueOf(RaftException.of(failure).getMessage())
-                                : "the store has not started in time, or its heaps cannot hold more concurrent writes; is a"
-                                        + " majority of its members running?")),
-                StoreCallbackScheduler.failing(outcome));
+        void begin() {
+            try {
+                deadlineNanos = scheduler.nanoTime() + limit.toNanos();
+                tryOnce();
+            } catch (RuntimeException | Error thrown) {
+                abort(thrown);
+            }
+        }
+
+        private void tryOnce() {
+            if (hasStopped()) {
+                end(null, StoreExceptionFactory.stopped());
+                return;
+            }
+            Supplier<Duration> timeLeft = () -> Duration.ofNanos(Math.max(1, deadlineNanos - scheduler.nanoTime()));
+            // Allow extra time for the response, because a client session may have to be opened before the request is
+            // sent.
+            scheduler.whenAnswered(
+                    sender.send(timeLeft), deadlineNanos + timeout.toNanos(), this::onAnswer, this::abort);
+        }
+
+        private void onAnswer(StoreResponse reply, @Nullable Throwable failure) {
+            if (failure != null) {
+                onFailure(failure);
+            } else if (reply instanceof StoreResponse.Refused refused) {
+                end(null, new StoreException(refused.kind(), refused.text()));
+            } else {
+                end(reply, null);
+            }
+        }
+
+        private void onFailure(Throwable failure) {
+            RaftException raft = RaftException.of(failure);
+            boolean expired = raft.kind() == RaftException.Kind.SESSION_EXPIRED
+                    && raft.certainty() != RaftException.Certainty.UNKNOWN;
+            if (!expired && !StoreErrorMessagePrefix.STARTING.matches(failure)) {
+                end(null, StoreExceptionFactory.orFull(raft));
+            } else if (deadlineNanos - scheduler.nanoTime() > PAUSE_NANOS) {
+                scheduler.schedule(this::tryOnce, expired ? 0 : PAUSE_NANOS, this::abort);
+            } else if (expired) {
+                end(null, StoreExceptionFactory.retryable(raft.kind(), String.valueOf(raft.getMessage())));
+            } else {
+                failAsNotStarted();
+            }
+        }
+
+        /**
+         * Fails a request because the store has not started. If the local member is still waiting for other initial
+         * members, the error message names them. That message is taken from a status request to the member, which fails for
+         * the same reason.
+         */
+        private void failAsNotStarted() {
+            CompletableFuture<?> status = cluster.member()
+                    .filter(member -> member.term() == 0)
+                    .<CompletableFuture<?>>map(Raft::statusAsync)
+                    .orElseGet(() -> CompletableFuture.completedFuture(true));
+            scheduler.whenAnswered(
+                    status,
+                    scheduler.nanoTime() + PAUSE_NANOS,
+                    (unused, failure) -> end(
+                            null,
+                            StoreExceptionFactory.retryable(
+                                    RaftException.Kind.NO_LEADER,
+                                    failure != null && RaftException.of(failure).kind() == RaftException.Kind.NO_LEADER
+                                            ? String.valueOf(
+                                                    RaftException.of(failure).getMessage())
+                                            : "the store has not started in time, or its heaps cannot hold more concurrent writes; is a"
+                                                    + " majority of its members running?")),
+                    this::abort);
+        }
+
+        /** Fails the request with an unknown outcome, after an unexpected error. */
+        private void abort(Throwable thrown) {
+            end(null, RaftException.of(thrown));
+        }
+
+        /** Releases the quota first, so that the receiver can use it for its next request. */
+        private void end(@Nullable StoreResponse reply, @Nullable Throwable failure) {
+            if (shareBytes >= 0) {
+                quota.release(shareBytes);
+                shareBytes = -1;
+            }
+            receiver.accept(reply, failure);
+        }
     }
 }

@@ -7,6 +7,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A future that is returned to the application. Its callbacks may block, so they run on the callback executor and not
@@ -31,11 +32,12 @@ public final class StoreResultFuture<T> extends CompletableFuture<T> {
      * callback executor. Calling this method again has no effect.
      */
     public void publish(CompletableFuture<T> done) {
-        if (done.isCompletedExceptionally()) {
-            outcome.completeExceptionally(failureOf(done));
-        } else {
-            outcome.complete(done.join());
-        }
+        Throwable failure = done.isCompletedExceptionally() ? failureOf(done) : null;
+        publish(failure == null ? done.join() : null, failure);
+    }
+
+    void publish(@Nullable T value, @Nullable Throwable failure) {
+        Receiver.complete(outcome, value, failure);
         callbacks.execute(this::settle);
     }
 

@@ -109,7 +109,8 @@ public final class WatchManager {
         void load(Consumer<List<KeyValue>> listener) {
             incomplete.clear();
             step(
-                    () -> PagedKeyRangeRead.of(requests, Op.get(span), Consistency.LINEARIZABLE),
+                    () -> Receiver.<PagedKeyRangeRead.Content>toFuture(receiver ->
+                            PagedKeyRangeRead.start(requests, Op.get(span), Consistency.LINEARIZABLE, receiver)),
                     () -> load(listener),
                     content -> {
                         listener.accept(content.result().entries());

@@ -52,8 +52,8 @@ public final class LocalWatchEventFeed {
 
     private long sweptNanos;
 
-    LocalWatchEventFeed(StoreState state, long nowNanos) {
-        waiters = new KeyChangeWaiters(state);
+    LocalWatchEventFeed(KeyChangeWaiters waiters, long nowNanos) {
+        this.waiters = waiters;
         queues = new LockQueueIndex(() -> state().history(), nowNanos);
         sweptNanos = nowNanos;
     }

@@ -55,7 +55,7 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, S
     public StoreStateMachine(Clock clock) {
         leases = new LeaseExpiryTracker(clock);
         waiters = new KeyChangeWaiters(state);
-        feed = new LocalWatchEventFeed(state, clock.nanoTime());
+        feed = new LocalWatchEventFeed(waiters, clock.nanoTime());
         earlier = new RetainedRevisionHeapEstimator(feed);
         gate = new HeapAdmissionGate(earlier);
     }
@@ -172,10 +172,8 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, S
         StoreState after = transition.state();
         leases.note(after, transition.timedLeases());
         if (after.clusterId() == before.clusterId()) {
-            waiters.advance(after, transition.events());
             feed.advance(after, transition.events());
         } else {
-            waiters.replace(after);
             feed.replace(after);
         }
         earlier.advance(before.history(), after.history());
@@ -216,7 +214,6 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, S
     public void restore(InputStream in) throws IOException {
         StoreState restored = StoreSnapshotFormat.read(in);
         leases.restart(restored);
-        waiters.replace(restored);
         feed.replace(restored);
         limitRefused = false;
         state = restored;

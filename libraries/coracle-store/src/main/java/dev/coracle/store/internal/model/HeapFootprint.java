@@ -22,7 +22,7 @@ public record HeapFootprint(long narrow, long wide, long padding) {
     /** The size of a lease, including its boxed ID, its map node, its key set and its timer. */
     public static final HeapFootprint LEASE = objects(312, 408);
 
-    private static final long REGION_BYTES = 1 << 20;
+    private static final int REGION_BYTES = 1 << 20;
     private static final int ARRAY_HEADER_BYTES = 16;
 
     /** The size of one node in a lease's key set. */
@@ -50,6 +50,9 @@ public record HeapFootprint(long narrow, long wide, long padding) {
 
     private static final HeapFootprint KEY_VALUE = objects(56, 64);
     private static final HeapFootprint BYTE_STRING = objects(24, 24);
+
+    /** The size of a current entry, excluding its key and value. */
+    private static final HeapFootprint ENTRY = PLACE.plus(KEY_VALUE);
 
     /** The size of an event, including the references to it from its revision and a {@link WatchEventIndex}. */
     private static final HeapFootprint EVENT = objects(36, 56);
@@ -102,10 +105,7 @@ public record HeapFootprint(long narrow, long wide, long padding) {
      * is attached to a lease, it also includes the key's node in the lease's set of keys.
      */
     public static HeapFootprint ofEntry(int keyBytes, int valueBytes, boolean leased) {
-        return PLACE.plus(leased ? LEASE_NODE : NONE)
-                .plus(KEY_VALUE)
-                .plus(ofBytes(keyBytes))
-                .plus(ofBytes(valueBytes));
+        return (leased ? ENTRY.plus(LEASE_NODE) : ENTRY).plusBytes(keyBytes).plusBytes(valueBytes);
     }
 
     /**
@@ -121,7 +121,7 @@ public record HeapFootprint(long narrow, long wide, long padding) {
             sum = sum.plus(ofEvent(event));
             KeyValue previous = event.previous();
             if (previous != null) {
-                sum = sum.plus(KEY_VALUE).plus(ofBytes(previous.value().size()));
+                sum = sum.plus(KEY_VALUE).plusBytes(previous.value().size());
             }
         }
         return sum;
@@ -133,18 +133,20 @@ public record HeapFootprint(long narrow, long wide, long padding) {
      */
     static HeapFootprint ofEvent(Event event) {
         return event.isDeletion()
-                ? EVENT.plus(KEY_VALUE).plus(ofBytes(event.entry().key().size()))
+                ? EVENT.plus(KEY_VALUE).plusBytes(event.entry().key().size())
                 : EVENT;
     }
 
-    private static HeapFootprint ofBytes(int length) {
+    /** Adds the size of a {@code ByteString} of the given length. */
+    private HeapFootprint plusBytes(int length) {
         long array = (ARRAY_HEADER_BYTES + length + 7L) & -8;
         // Estimate the space that the array wastes with a region-based garbage collector. A small array cannot span two
         // regions, and a large array occupies whole regions.
         long padded = array > REGION_BYTES
                 ? (array + REGION_BYTES - 1) & -REGION_BYTES
-                : REGION_BYTES / (REGION_BYTES / array);
-        return BYTE_STRING.plus(new HeapFootprint(array, array, padded - array));
+                : REGION_BYTES / (REGION_BYTES / (int) array);
+        return new HeapFootprint(
+                narrow + BYTE_STRING.narrow + array, wide + BYTE_STRING.wide + array, padding + padded - array);
     }
 
     /**

@@ -115,29 +115,22 @@ final class KeyTree {
             return withChild(place, child(place).changed(key, entry));
         }
         int place = search(key);
-        if (entry == null) {
-            return place < 0
-                    ? this
-                    : withEntries(
-                            place,
-                            splice(keys, place, place + 1, EMPTY.keys),
-                            splice(items, place, place + 1, EMPTY.items));
+        if (place >= 0 && entry != null) {
+            return replace(place, key, entry, size);
+        } else if (place >= 0) {
+            byte[][] fewer = splice(keys, place, place + 1, EMPTY.keys);
+            return with(place, fewer, splice(items, place, place + 1, EMPTY.items), size - 1);
+        } else if (entry != null) {
+            byte[][] more = splice(keys, ~place, ~place, new byte[][] {key});
+            return with(~place, more, splice(items, ~place, ~place, new Object[] {entry}), size + 1);
         }
-        return place < 0
-                ? withEntries(
-                        ~place,
-                        splice(keys, ~place, ~place, new byte[][] {key}),
-                        splice(items, ~place, ~place, new Object[] {entry}))
-                : replace(place, key, entry, size);
+        return this;
     }
 
-    /**
-     * Returns a new leaf with the given keys and entries. They must differ from this leaf's only by one insertion or
-     * removal at index {@code place}.
-     */
-    private KeyTree withEntries(int place, byte[][] newKeys, Object[] entries) {
-        return new KeyTree(
-                newKeys, KeyTreeSearchHints.afterChange(hints, size, newKeys, place), entries, true, entries.length);
+    /** Returns a copy of this node, in which only the key at {@code place} is inserted, replaced or removed. */
+    private KeyTree with(int place, byte[][] newKeys, Object[] newItems, int newSize) {
+        byte[] newHints = KeyTreeSearchHints.afterChange(hints, keys.length, newKeys, place);
+        return new KeyTree(newKeys, newHints, newItems, leaf, newSize);
     }
 
     private KeyTree withChild(int place, KeyTree child) {
@@ -155,14 +148,14 @@ final class KeyTree {
     // Compares key arrays by identity, so that an equal but older array is replaced and can be garbage collected.
     @SuppressWarnings("ReferenceEquality")
     private KeyTree replace(int place, byte[] key, Object item, int newSize) {
-        Object[] newItems = items.clone();
+        Object[] newItems = Arrays.copyOf(items, items.length);
         newItems[place] = item;
         if (keys[place] == key) {
             return new KeyTree(keys, hints, newItems, leaf, newSize);
         }
         byte[][] newKeys = keys.clone();
         newKeys[place] = key;
-        return new KeyTree(newKeys, newItems, leaf, newSize);
+        return with(place, newKeys, newItems, newSize);
     }
 
     /**

@@ -7,7 +7,7 @@ import java.util.Arrays;
 
 /**
  * Speeds up the search for a key within one node of the key tree. The node's <em>hints</em> are a single array that
- * holds the keys' common prefix, followed by the next eight bytes of each key. Searching that array avoids a cache miss
+ * holds the keys' common prefix, followed by an eight-byte hint for each key. Searching that array avoids a cache miss
  * for each key, since the keys themselves are scattered over the heap.
  */
 final class KeyTreeSearchHints {
@@ -20,8 +20,7 @@ final class KeyTreeSearchHints {
         if (keys.length == 0) {
             return new byte[0];
         }
-        int mismatch = Arrays.mismatch(keys[0], keys[keys.length - 1]);
-        int prefix = Math.min(MAX_PREFIX_BYTES, mismatch < 0 ? keys[0].length : mismatch);
+        int prefix = prefixOf(keys);
         byte[] hints = new byte[prefix + keys.length * Long.BYTES];
         System.arraycopy(keys[0], 0, hints, 0, prefix);
         for (int i = 0; i < keys.length; i++) {
@@ -30,24 +29,28 @@ final class KeyTreeSearchHints {
         return hints;
     }
 
+    private static int prefixOf(byte[][] keys) {
+        int mismatch = Arrays.mismatch(keys[0], keys[keys.length - 1]);
+        return Math.min(MAX_PREFIX_BYTES, mismatch < 0 ? keys[0].length : mismatch);
+    }
+
     /**
-     * Returns a tree node's updated array of search hints, after the key at position {@code place} was inserted or
-     * removed. The array is rebuilt from all keys only if their common prefix may have changed.
+     * Returns a tree node's hints after the key at position {@code place} was inserted, replaced or removed. They are
+     * rebuilt from all keys only if the common prefix has changed.
      */
     static byte[] afterChange(byte[] hints, int countBefore, byte[][] keys, int place) {
         int prefix = hints.length - countBefore * Long.BYTES;
-        boolean inserted = keys.length > countBefore;
-        if (place == 0 || place >= keys.length - 1) {
+        if (keys.length < 2 || ((place == 0 || place >= keys.length - 1) && prefixOf(keys) != prefix)) {
             return of(keys);
         }
-        int offset = prefix + place * Long.BYTES;
         byte[] changed = Arrays.copyOf(hints, prefix + keys.length * Long.BYTES);
-        if (inserted) {
-            System.arraycopy(hints, offset, changed, offset + Long.BYTES, hints.length - offset);
+        int offset = prefix + place * Long.BYTES;
+        if (keys.length >= countBefore) {
             LONGS.set(changed, offset, hintOf(keys[place], prefix));
-        } else {
-            System.arraycopy(hints, offset + Long.BYTES, changed, offset, changed.length - offset);
+            offset += Long.BYTES;
         }
+        int rest = changed.length - offset;
+        System.arraycopy(hints, hints.length - rest, changed, offset, rest);
         return changed;
     }
 
@@ -64,7 +67,9 @@ final class KeyTreeSearchHints {
         while (low < high) {
             int middle = (low + high) >>> 1;
             long other = (long) LONGS.get(hints, prefix + middle * Long.BYTES);
-            int order = other == hint ? Arrays.compareUnsigned(keys[middle], key) : Long.compareUnsigned(other, hint);
+            int order = other == hint && key.length - prefix >= Long.BYTES
+                    ? Arrays.compareUnsigned(keys[middle], key)
+                    : Long.compareUnsigned(other, hint);
             if (order == 0) {
                 return middle;
             } else if (order < 0) {
@@ -77,14 +82,14 @@ final class KeyTreeSearchHints {
     }
 
     /**
-     * Returns a key's search hint: the eight bytes that follow the common prefix of the node's keys, padded with zeros.
-     * A lower hint always means a lower key.
+     * Returns a key's hint: the seven bytes after the common prefix, padded with zeros, and then the remaining length, up
+     * to eight. A lower hint always means a lower key. Equal hints with a length below eight mean equal keys.
      */
     private static long hintOf(byte[] key, int prefix) {
         long hint = 0;
-        for (int i = prefix; i < prefix + Long.BYTES; i++) {
+        for (int i = prefix; i < prefix + Long.BYTES - 1; i++) {
             hint = hint << Byte.SIZE | (i < key.length ? Byte.toUnsignedInt(key[i]) : 0);
         }
-        return hint;
+        return hint << Byte.SIZE | Math.min(key.length - prefix, Long.BYTES);
     }
 }

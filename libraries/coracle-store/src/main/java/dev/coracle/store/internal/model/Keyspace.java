@@ -29,21 +29,14 @@ public final class Keyspace {
 
     /** Returns the entries of a key range in ascending key order. Finding and counting them takes logarithmic time. */
     public Collection<KeyValue> ascending(Span span) {
-        return span.isSingle() ? single(span.key()) : range(span, false);
+        return range(span, false);
     }
 
-    Collection<KeyValue> descending(Span span) {
-        return span.isSingle() ? single(span.key()) : range(span, true);
-    }
-
-    private List<KeyValue> single(ByteString key) {
-        KeyValue found = tree.get(KeyBackingArrayAccessor.of(key));
-        return found == null ? List.of() : List.of(found);
-    }
-
-    private Collection<KeyValue> range(Span span, boolean descending) {
-        if (span.isEmpty()) {
-            return List.of();
+    /** Returns the entries of a key range in either order. */
+    Collection<KeyValue> range(Span span, boolean descending) {
+        if (span.isSingle() || span.isEmpty()) {
+            KeyValue found = span.isSingle() ? get(span.key()) : null;
+            return found == null ? List.of() : List.of(found);
         }
         int end = span.isUnbounded() ? tree.size() : tree.rank(KeyBackingArrayAccessor.of(span.end()));
         return tree.between(tree.rank(KeyBackingArrayAccessor.of(span.key())), end, descending);

@@ -98,8 +98,7 @@ public final class ReadAndConditionExecutor {
 
     Result.Get get(Keyspace keys, Op.Get get, long revision) {
         boolean inKeyOrder = get.sort() == Op.Get.Sort.KEY;
-        Collection<KeyValue> span =
-                inKeyOrder && get.descending() ? keys.descending(get.span()) : keys.ascending(get.span());
+        Collection<KeyValue> span = keys.range(get.span(), inKeyOrder && get.descending());
         List<KeyValue> entries = new ArrayList<>();
         if (get.content() != Op.Get.Content.COUNT) {
             for (KeyValue entry : inKeyOrder ? span : sorted(span, get)) {

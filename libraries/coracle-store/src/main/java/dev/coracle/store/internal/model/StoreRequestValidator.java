@@ -1,12 +1,14 @@
 package dev.coracle.store.internal.model;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.StoreException.Kind;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.NavigableSet;
@@ -184,7 +186,10 @@ public final class StoreRequestValidator {
                 if (siblings.size() > 1) {
                     checkAgainstEarlierPuts(siblings);
                     Collections.reverse(siblings);
-                    checkAgainstEarlierPuts(siblings);
+                    // The first pass has found every conflict between two puts.
+                    if (siblings.stream().anyMatch(sibling -> !sibling.deletes.isEmpty())) {
+                        checkAgainstEarlierPuts(siblings);
+                    }
                 }
                 for (Writes sibling : siblings) {
                     all.puts.addAll(sibling.puts);
@@ -196,16 +201,17 @@ public final class StoreRequestValidator {
     }
 
     private static void checkAgainstEarlierPuts(List<Writes> siblings) {
-        NavigableSet<ByteString> earlier = new TreeSet<>(Span.ORDER);
+        NavigableSet<byte[]> earlier = new TreeSet<>(Arrays::compareUnsigned);
         for (Writes sibling : siblings) {
             sibling.puts.forEach(key -> checkUntouched(Span.of(key), earlier));
             sibling.deletes.forEach(span -> checkUntouched(span, earlier));
-            earlier.addAll(sibling.puts);
+            sibling.puts.forEach(key -> earlier.add(KeyBackingArrayAccessor.of(key)));
         }
     }
 
-    private static void checkUntouched(Span span, NavigableSet<ByteString> puts) {
-        ByteString first = puts.ceiling(span.key());
+    private static void checkUntouched(Span span, NavigableSet<byte[]> puts) {
+        byte[] found = puts.ceiling(KeyBackingArrayAccessor.of(span.key()));
+        ByteString first = found == null ? null : UnsafeByteOperations.unsafeWrap(found);
         if (first != null && span.contains(first)) {
             throw new StoreException(
                     Kind.DUPLICATE_KEY,

@@ -11,9 +11,7 @@ import dev.coracle.store.internal.model.LeaseState;
 import dev.coracle.store.internal.model.RevisionHistory;
 import dev.coracle.store.internal.model.StoreState;
 import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -45,32 +43,32 @@ public final class StoreSnapshotFormat {
     private StoreSnapshotFormat() {}
 
     public static void write(StoreState state, OutputStream target) throws IOException {
-        DataOutputStream out = new DataOutputStream(new BufferedOutputStream(target));
-        out.writeInt(MAGIC);
-        out.writeByte(VERSION);
-        out.writeLong(state.clusterId());
-        out.writeLong(state.limits().liveBytes());
-        out.writeLong(state.limits().historyBytes());
+        EntryWriter out = new EntryWriter(target);
+        out.room(Integer.BYTES + 1 + 3 * Long.BYTES)
+                .putInt(MAGIC)
+                .put((byte) VERSION)
+                .putLong(state.clusterId())
+                .putLong(state.limits().liveBytes())
+                .putLong(state.limits().historyBytes());
         out.writeInt(state.advertisements().size());
         for (Map.Entry<Long, String> advertisement : state.advertisements().entrySet()) {
-            out.writeLong(advertisement.getKey());
-            writeBytes(ByteString.copyFromUtf8(advertisement.getValue()), out);
+            out.room(Long.BYTES).putLong(advertisement.getKey());
+            out.writeBytes(ByteString.copyFromUtf8(advertisement.getValue()));
         }
         out.writeInt(state.leases().size());
         for (LeaseState lease : state.leases().values()) {
-            out.writeLong(lease.id());
-            out.writeLong(lease.ttlMillis());
-            out.writeLong(lease.leftMillis());
-            out.writeLong(lease.stamp());
-            out.writeBoolean(lease.ownedByKey());
+            out.room(4 * Long.BYTES + 1)
+                    .putLong(lease.id())
+                    .putLong(lease.ttlMillis())
+                    .putLong(lease.leftMillis())
+                    .putLong(lease.stamp())
+                    .put((byte) (lease.ownedByKey() ? 1 : 0));
         }
-        out.flush();
-        writeHistory(state.history(), target);
+        writeHistory(state.history(), out);
         target.flush();
     }
 
-    private static void writeHistory(RevisionHistory history, OutputStream target) throws IOException {
-        EntryWriter out = new EntryWriter(target);
+    private static void writeHistory(RevisionHistory history, EntryWriter out) throws IOException {
         Keyspace base = history.keysAt(history.oldest());
         out.room(Long.BYTES + 1).putLong(history.oldest()).put((byte) (history.compacted() == 0 ? 0 : 1));
         out.writeInt(base.size());
@@ -86,7 +84,7 @@ public final class StoreSnapshotFormat {
     }
 
     /**
-     * A buffered writer for entries and events. A {@link DataOutputStream} would lock its buffer for each number, and
+     * A buffered writer for entries and events. A {@code DataOutputStream} would lock its buffer for each number, and
      * copy each value twice.
      */
     private static final class EntryWriter {
@@ -118,7 +116,7 @@ public final class StoreSnapshotFormat {
             room(Integer.BYTES).putInt(number);
         }
 
-        private void writeBytes(ByteString bytes) throws IOException {
+        void writeBytes(ByteString bytes) throws IOException {
             writeInt(bytes.size());
             for (int from = 0; from < bytes.size(); from += BUFFER_BYTES) {
                 ByteString piece = bytes.substring(from, Math.min(bytes.size(), from + BUFFER_BYTES));
@@ -137,11 +135,6 @@ public final class StoreSnapshotFormat {
             target.write(buffer.array(), 0, buffer.position());
             buffer.clear();
         }
-    }
-
-    private static void writeBytes(ByteString bytes, DataOutputStream out) throws IOException {
-        out.writeInt(bytes.size());
-        bytes.writeTo(out);
     }
 
     /** Returns a one-line summary of a snapshot. Holds only one entry in memory at a time. */

@@ -3,44 +3,108 @@ package dev.coracle.store.internal.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
+import dev.coracle.ClientSession;
+import dev.coracle.Consistency;
+import dev.coracle.Raft;
+import dev.coracle.store.Op;
+import dev.coracle.store.StoreStatus;
+import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreResponse;
+import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-class PendingRequestQuotaTest {
-    private final PendingRequestQuota quota =
-            new PendingRequestQuota(100, new StoreCallbackScheduler(new DrivenThreads(() -> 0).world()));
+/** The quota as a sender applies it, with a member whose answers the test gives. */
+class PendingRequestQuotaTest implements StoreConnection {
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final int MAX_REQUESTS = 4096;
+
+    private final DrivenThreads threads = new DrivenThreads(() -> 0);
+    private final StoreRequestSender requests =
+            new StoreRequestSender(this, new StoreCallbackScheduler(threads.world()), TIMEOUT, null);
+    private CompletableFuture<StoreResponse> answer = new CompletableFuture<>();
+
+    private CompletableFuture<StoreResponse> put(int valueBytes) {
+        Op.Put put = Op.put(ByteString.copyFromUtf8("key"), ByteString.copyFrom(new byte[valueBytes]));
+        return requests.propose(new Request.Write(Op.all(put)), TIMEOUT);
+    }
+
+    private void fill(int count, int valueBytes) {
+        for (int i = 0; i < count; i++) {
+            assertThat(put(valueBytes)).isNotDone();
+        }
+    }
 
     @Test
     void aRequestBeyondTheCountOrTheBytesIsRefusedUnsent() {
-        CompletableFuture<StoreResponse> pending = new CompletableFuture<>();
-        quota.within(100, () -> pending);
-        assertThatThrownBy(quota.within(1, () -> null)::join).hasMessageContaining("which is the limit");
+        fill(31, 1 << 20);
+        assertThatThrownBy(put(1 << 20)::join).hasMessageContaining("which is the limit");
 
-        for (int i = 1; i < 4096; i++) {
-            assertThat(quota.within(0, () -> pending)).isNotDone();
-        }
-        assertThat(quota.within(0, () -> null)).isCompletedExceptionally();
+        fill(MAX_REQUESTS - 31, 0);
+        assertThatThrownBy(put(0)::join).hasMessageContaining("which is the limit");
     }
 
     @Test
     void aRequestThatThrowsFailsAndLeavesItsRoom() {
-        assertThat(quota.within(100, () -> {
-                    throw new OutOfMemoryError("injected");
-                }))
-                .isCompletedExceptionally();
+        fill(MAX_REQUESTS - 1, 0);
+        for (int uses = 0; uses < 2; uses++) {
+            threads.failAfter(uses);
+            assertThat(put(0)).isCompletedExceptionally();
+        }
 
-        assertThat(quota.within(100, CompletableFuture::new)).isNotDone();
+        assertThat(put(0)).isNotDone();
+        assertThat(put(0)).isCompletedExceptionally();
     }
 
     @Test
     void aCallbackFindsTheRoomOfItsRequestFree() {
-        CompletableFuture<StoreResponse> pending = new CompletableFuture<>();
-        CompletableFuture<StoreResponse> next =
-                quota.within(100, () -> pending).thenCompose(reply -> quota.within(100, () -> pending));
+        fill(MAX_REQUESTS - 1, 0);
+        answer = new CompletableFuture<>();
+        CompletableFuture<StoreResponse> next = put(0).thenCompose(reply -> put(0));
 
-        pending.complete(new StoreResponse.Done(1));
+        answer.complete(new StoreResponse.Done(1));
 
         assertThat(next).isCompletedWithValue(new StoreResponse.Done(1));
     }
+
+    @Override
+    public CompletableFuture<StoreResponse> propose(Request.Command command, Duration timeout) {
+        return answer;
+    }
+
+    @Override
+    public CompletableFuture<ClientSession<Request, StoreResponse>> openSession() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<StoreResponse> ask(Request.Question question, Consistency consistency, Duration timeout) {
+        return answer;
+    }
+
+    @Override
+    public CompletableFuture<StoreResponse> poll(Request.Question question, Duration timeout) {
+        return answer;
+    }
+
+    @Override
+    public boolean hasStopped() {
+        return false;
+    }
+
+    @Override
+    public Optional<Raft<?, ?, ?>> member() {
+        return Optional.empty();
+    }
+
+    @Override
+    public @Nullable StoreStatus localStatus() {
+        return null;
+    }
+
+    @Override
+    public void close() {}
 }
