@@ -79,7 +79,9 @@ public interface Entities<S> {
     /**
      * Lists the keys and states of the entities, ordered by the UTF-8 bytes of the keys. The shards are read
      * independently, so the result is not a point-in-time view. A page may have fewer than {@code limit} entries if the
-     * states are large; continue as long as {@link Page#next} is present.
+     * states are large; continue as long as {@link Page#next} is present. A shard may need several requests, and the
+     * timeout applies to each. If concurrent pages take too much of the heap, some fail with a {@code RaftException} of
+     * kind {@code OVERLOADED}.
      *
      * @param after the key after which the page starts, or an empty string for the first page
      * @param limit the maximum number of entries

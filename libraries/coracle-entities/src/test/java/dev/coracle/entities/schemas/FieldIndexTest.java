@@ -125,10 +125,11 @@ class FieldIndexTest implements EntityShardRouter.Shard {
         return shard.call(request, mode, timeout, reader);
     }
 
+    /** Stores more orders than one step of a scan visits. */
     private void fill(EntityType<Stored> type) {
         Entities<Stored> orders = shard.deploy(type);
-        for (int i = 0; i < 600; i++) {
-            orders.of("k" + i)
+        for (int i = 0; i < 2100; i++) {
+            orders.of((i < 600 ? "k" : "j") + i)
                     .call(Orders.put(1, Data.of(i == 99 ? Status.COOKING : Status.PAYING, i)))
                     .join();
         }
@@ -195,7 +196,7 @@ class FieldIndexTest implements EntityShardRouter.Shard {
         assertThat(shard.machine.rows().stream()
                         .filter(row -> FieldIndex.isMetadata(row.key()) && row.key().length > 1)
                         .flatMap(row -> FieldIndex.StateCounts.CODEC.decode(row.value()).bySchema().values().stream()))
-                .containsExactly(599L);
+                .containsExactly(2099L);
         assertThat(shard.machine.warnings()).isEmpty();
         assertThat(usesIndex(Orders.type(1), "amount", 99)).isTrue();
     }
@@ -232,7 +233,7 @@ class FieldIndexTest implements EntityShardRouter.Shard {
         Entities<Stored> orders = shard.caller(Orders.type(1));
         orders.of("k1").call(Orders.put(1, null)).join();
         orders.of("k2").call(Orders.put(1, Data.of(Status.PAYING, -1))).join();
-        assertThat(indexRows()).isEqualTo(599);
+        assertThat(indexRows()).isEqualTo(2099);
 
         shard.deploy(Orders.type(1));
         assertThat(indexRows()).isZero();

@@ -99,13 +99,13 @@ public final class BinaryValueReader {
 
     /** Reads a string whose size was already read. */
     String text(int size) {
-        for (int i = 0; i < size; i++) {
-            if (bytes[position + i] < 0) {
-                return Codec.utf8().decode(raw(size));
-            }
+        String text = new String(bytes, position, size, StandardCharsets.UTF_8);
+        // The constructor replaces malformed input with this character, whereas the codec rejects it.
+        if (text.indexOf('\uFFFD') >= 0) {
+            return Codec.utf8().decode(raw(size));
         }
         position += size;
-        return new String(bytes, position - size, size, StandardCharsets.US_ASCII);
+        return text;
     }
 
     /** Reads a size and that many bytes. */

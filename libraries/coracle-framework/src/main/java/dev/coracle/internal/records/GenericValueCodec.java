@@ -98,7 +98,9 @@ public final class GenericValueCodec implements Codec<@Nullable Object> {
             }
             return values;
         }
-        TypeEncodingResolver.require(size <= parts.size(), type.name() + " has more fields than its schema");
+        if (size > parts.size()) {
+            throw new IllegalArgumentException(type.name() + " has more fields than its schema");
+        }
         for (int i = 0; i < parts.size(); i++) {
             int field = parts.get(i).type();
             values.add(i < size ? read(field, in, depth + 1) : defaultOf(field));
@@ -160,10 +162,11 @@ public final class GenericValueCodec implements Codec<@Nullable Object> {
     }
 
     private static int permitted(CodecSchema.Type type, String name) {
-        return type.parts().stream()
-                .filter(part -> part.name().equals(name))
-                .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException(type.name() + " does not permit " + name))
-                .type();
+        for (CodecSchema.Part part : type.parts()) {
+            if (part.name().equals(name)) {
+                return part.type();
+            }
+        }
+        throw new IllegalArgumentException(type.name() + " does not permit " + name);
     }
 }

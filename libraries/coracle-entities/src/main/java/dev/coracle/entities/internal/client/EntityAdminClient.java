@@ -16,10 +16,12 @@ import dev.coracle.entities.internal.schema.EntityValueCodec;
 import dev.coracle.internal.extension.DecidingStateMachine.Mode;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Implements {@link EntityAdmin} by sending requests to the shards' leaders. */
 public record EntityAdminClient(EntityShardRouter router) implements EntityAdmin {
@@ -48,39 +50,40 @@ public record EntityAdminClient(EntityShardRouter router) implements EntityAdmin
     public CompletableFuture<Page<String, Integer>> keys(String after, int limit) {
         // Only the keys are needed. The last argument is a dummy schema ID: with 0, the leader would needlessly convert
         // each entity's state for an older client.
-        return MergedShardResultPage.of(
+        return new ShardListing(
                         router,
-                        new ShardRequest.ListStates(after, limit, 0, 1),
                         Mode.QUERY,
                         null,
-                        (state, answer) -> 0,
-                        limit)
-                .thenApply(merged -> new Page<>(
-                        merged.rows().stream()
-                                .map(row -> RowKeys.textAt(row.key(), 1))
-                                .map(key -> new Page.Entry<>(key, router.shardOf(key)))
-                                .toList(),
-                        merged.hasMore()));
+                        (cursor, count) -> new ShardRequest.ListStates(cursor, count, 0, 1),
+                        RowKeys::entityOfState)
+                .page(after, limit, (key, state) -> router.shardOf(key));
     }
 
     @Override
     public CompletableFuture<Page<String, ParkedWork>> parked(String after, int limit) {
-        ShardRequest request = new ShardRequest.ListParked(
-                after.isEmpty() ? null : ParkedJobId.parse(after), limit, EntityValueCodec.PARKED.checksum());
-        return listWork(request, limit);
+        return listWork(
+                after,
+                limit,
+                (id, count) -> new ShardRequest.ListParked(id, count, EntityValueCodec.PARKED.checksum()));
     }
 
     @Override
     public CompletableFuture<Page<String, ParkedWork>> failingTasks(String after, int limit) {
-        ShardRequest request = new ShardRequest.ListFailingTasks(
-                after.isEmpty() ? null : ParkedJobId.parse(after), limit, EntityValueCodec.PARKED.checksum());
-        return listWork(request, limit);
+        return listWork(
+                after,
+                limit,
+                (id, count) -> new ShardRequest.ListFailingTasks(id, count, EntityValueCodec.PARKED.checksum()));
     }
 
-    private CompletableFuture<Page<String, ParkedWork>> listWork(ShardRequest request, int limit) {
-        return MergedShardResultPage.of(
-                        router, request, Mode.ADMINISTRATION, null, EntityValueCodec.PARKED::read, limit)
-                .thenApply(merged -> merged.toPage(row -> RowKeys.workIdOf(row).toString()));
+    private CompletableFuture<Page<String, ParkedWork>> listWork(
+            String after, int limit, BiFunction<@Nullable ParkedJobId, Integer, ShardRequest> request) {
+        return new ShardListing(
+                        router,
+                        Mode.ADMINISTRATION,
+                        null,
+                        (cursor, count) -> request.apply(cursor.isEmpty() ? null : ParkedJobId.parse(cursor), count),
+                        row -> RowKeys.workIdOf(row).toString())
+                .page(after, limit, (id, row) -> EntityValueCodec.PARKED.read(row.value(), row));
     }
 
     @Override

@@ -68,15 +68,14 @@ public final class EntityClient<S> implements Entities<S> {
 
     @Override
     public CompletableFuture<Page<String, S>> list(String after, int limit) {
-        return MergedShardResultPage.<S>of(
+        return new ShardListing(
                         router,
-                        new ShardRequest.ListStates(
-                                after, limit, schema.states().checksum(), version.state.schema.id),
                         reads,
                         timeout,
-                        version.state::read,
-                        limit)
-                .thenApply(merged -> merged.toPage(row -> RowKeys.textAt(row, 1)));
+                        (cursor, count) -> new ShardRequest.ListStates(
+                                cursor, count, schema.states().checksum(), version.state.schema.id),
+                        RowKeys::entityOfState)
+                .page(after, limit, (key, row) -> version.state.<S>read(row.value(), row));
     }
 
     @Override

@@ -15,17 +15,18 @@ import java.io.OutputStream;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.Deque;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.function.LongConsumer;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Exports one entity type. Reads each shard's data page by page and merges it into one file, holding one page per shard
- * in memory.
+ * Exports one entity type. Reads each shard's data page by page and merges it into one file, holding two pages per shard
+ * in memory: the one that it writes, and the next one.
  */
 public final class EntityExporter {
     /** Checks that the cluster's entities cannot change, and have no events or messages in transit. */
@@ -97,16 +98,21 @@ public final class EntityExporter {
 
     private void writeItems(long version, ExportLineJsonMapper json, JsonGenerator out, LongConsumer progress)
             throws IOException {
-        Queue<ShardPages> open = new PriorityQueue<>(
-                Comparator.comparing((ShardPages pages) -> pages.page.getFirst().row(), Arrays::compareUnsigned)
-                        .thenComparingInt(pages -> pages.shard));
-        for (int shard = 0; shard < shards.router().shards(); shard++) {
-            new ShardPages(shard, version).addUnlessFinished(open);
+        Queue<ShardPages> open = new PriorityQueue<>((one, other) -> {
+            int order = Arrays.compareUnsigned(
+                    one.page.getFirst().row(), other.page.getFirst().row());
+            return order == 0 ? Integer.compare(one.shard, other.shard) : order;
+        });
+        List<ShardPages> all = IntStream.range(0, shards.router().shards())
+                .mapToObj(shard -> new ShardPages(shard, version))
+                .toList();
+        for (ShardPages pages : all) {
+            pages.addUnlessFinished(open);
         }
         for (ShardPages next = open.poll(); next != null; next = open.poll()) {
-            ExportLine line = ExportLine.CODEC.decode(next.page.removeFirst().value());
-            json.write(line, out);
-            if (line instanceof ExportLine.Unconvertible failure && failures++ < MAX_LISTED_FAILURES) {
+            byte[] line = next.page.removeFirst().value();
+            if (json.write(line, out).equals("unconvertible") && failures++ < MAX_LISTED_FAILURES) {
+                var failure = (ExportLine.Unconvertible) ExportLine.CODEC.decode(line);
                 listedFailures.add(EntityStringValidator.quoted(failure.key()) + ", " + failure.error());
             }
             progress.accept(++items);
@@ -143,19 +149,25 @@ public final class EntityExporter {
         final Deque<ShardRowPage.Item> page = new ArrayDeque<>();
         final int shard;
         private final long version;
-        private byte[] cursor = RowKeys.all(RowKeys.STATE);
+
+        /** The request for the next page, or null after the last page. */
+        private @Nullable RetriedRequest<ExportImportRequest.Step> next;
 
         ShardPages(int shard, long version) {
             this.shard = shard;
             this.version = version;
+            request(RowKeys.all(RowKeys.STATE));
+        }
+
+        private void request(byte[] cursor) {
+            next = cursor.length == 0 ? null : shards.step(shard, new ExportImportRequest.ExportPage(version, cursor));
         }
 
         void addUnlessFinished(Queue<ShardPages> open) throws IOException {
-            while (page.isEmpty() && cursor.length > 0) {
-                ExportImportRequest.Step step = shards.step(shard, new ExportImportRequest.ExportPage(version, cursor))
-                        .await();
+            while (page.isEmpty() && next != null) {
+                ExportImportRequest.Step step = next.await();
                 page.addAll(step.items());
-                cursor = step.cursor();
+                request(step.cursor());
             }
             if (!page.isEmpty()) {
                 open.add(this);

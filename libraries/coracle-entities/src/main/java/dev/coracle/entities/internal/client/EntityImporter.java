@@ -239,9 +239,11 @@ public final class EntityImporter {
         Map<String, @Nullable Object> object = in.next();
         try {
             ExportLine line = object == null ? null : json.read(object);
-            json.warnings().stream()
-                    .skip(warnings.size())
-                    .forEach(text -> warnings.add("line " + in.line() + ": " + text));
+            if (json.warnings().size() > warnings.size()) {
+                json.warnings().stream()
+                        .skip(warnings.size())
+                        .forEach(text -> warnings.add("line " + in.line() + ": " + text));
+            }
             return line;
         } catch (IllegalArgumentException e) {
             throw atLine(String.valueOf(e.getMessage()));

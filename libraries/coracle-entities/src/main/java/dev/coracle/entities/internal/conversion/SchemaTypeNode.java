@@ -75,10 +75,12 @@ public final class SchemaTypeNode {
     }
 
     public @Nullable Field field(String fieldName) {
-        return fields.stream()
-                .filter(field -> field.name.equals(fieldName))
-                .findFirst()
-                .orElse(null);
+        for (Field field : fields) {
+            if (field.name.equals(fieldName)) {
+                return field;
+            }
+        }
+        return null;
     }
 
     public List<String> fieldNames() {

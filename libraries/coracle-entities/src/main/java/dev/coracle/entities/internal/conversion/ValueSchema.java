@@ -24,6 +24,9 @@ public final class ValueSchema {
      */
     private static final Map<Long, ValueSchema> CACHE = new ConcurrentHashMap<>();
 
+    /** Scans and indexes hash a field of each state, and creating a digest costs more than using it. */
+    private static final ThreadLocal<MessageDigest> DIGESTS = ThreadLocal.withInitial(ValueSchema::newDigest);
+
     /** The first eight bytes of the SHA-256 hash of {@link #bytes}. */
     public final long id;
 
@@ -92,10 +95,13 @@ public final class ValueSchema {
 
     /** Returns a 64-bit hash that is never 0. */
     public static long hash(byte[] bytes) {
+        long hash = ByteBuffer.wrap(DIGESTS.get().digest(bytes)).getLong();
+        return hash == 0 ? 1 : hash;
+    }
+
+    private static MessageDigest newDigest() {
         try {
-            long hash = ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(bytes))
-                    .getLong();
-            return hash == 0 ? 1 : hash;
+            return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
             throw new AssertionError("every JDK has SHA-256", e);
         }

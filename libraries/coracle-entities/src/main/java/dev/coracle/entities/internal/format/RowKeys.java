@@ -31,7 +31,8 @@ public final class RowKeys {
     /** The name of the internal table that holds an entity's tasks. Applications cannot give a table this name. */
     private static final String TASKS = "#";
 
-    private static final int ENTITY_OFFSET = 1 + Short.BYTES;
+    /** The position of the entity's key in the keys that {@link #of} builds. */
+    public static final int ENTITY_OFFSET = 1 + Short.BYTES;
 
     private RowKeys() {}
 
@@ -170,6 +171,10 @@ public final class RowKeys {
 
     public static String textAt(byte[] row, int offset) {
         return new String(row, offset, row.length - offset, UTF_8);
+    }
+
+    public static String entityOfState(byte[] row) {
+        return textAt(row, 1);
     }
 
     public static String entityOf(byte[] row) {

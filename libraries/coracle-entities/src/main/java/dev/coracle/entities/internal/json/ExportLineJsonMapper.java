@@ -19,7 +19,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +26,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,7 +45,34 @@ public final class ExportLineJsonMapper {
             .setRootValueSeparator("");
     private static final ValueJsonConverter LENIENT = new ValueJsonConverter(false, warning -> {});
 
-    private final Map<String, ValueSchema> ofLeader = new TreeMap<>();
+    /**
+     * One of the records of {@link ExportLine}.
+     *
+     * @param name the value of the field {@code kind}
+     * @param values the names of the components that hold an application's value, and their sibling fields
+     */
+    private record LineKind(String name, SchemaTypeNode type, Map<String, Siblings> values) {
+        static LineKind of(SchemaTypeNode.Field record) {
+            return new LineKind(
+                    Character.toLowerCase(record.name().charAt(0))
+                            + record.name().substring(1),
+                    record.type(),
+                    record.type().fields.stream()
+                            .filter(field -> field.type().kind.equals("byte[]"))
+                            .map(SchemaTypeNode.Field::name)
+                            .collect(Collectors.toMap(
+                                    name -> name, name -> new Siblings(name + "Schema", name + "Bytes"))));
+        }
+    }
+
+    private record Siblings(String schema, String bytes) {}
+
+    private static final Map<String, LineKind> KINDS_BY_RECORD =
+            LINES.type.fields.stream().collect(Collectors.toMap(SchemaTypeNode.Field::name, LineKind::of));
+    private static final Map<String, LineKind> KINDS =
+            KINDS_BY_RECORD.values().stream().collect(Collectors.toMap(LineKind::name, kind -> kind));
+
+    private final Map<String, ValueSchema> ofLeader = new HashMap<>();
     private final Map<String, ValueSchema> ofFile = new TreeMap<>();
     private final Map<Long, ValueSchema> byId = new HashMap<>();
     private final Set<String> warnings = new LinkedHashSet<>();
@@ -77,7 +104,7 @@ public final class ExportLineJsonMapper {
         ByteArrayOutputStream text = new ByteArrayOutputStream();
         try (JsonGenerator out = newGenerator(text)) {
             for (ShardRowPage.Item line : lines) {
-                write(ExportLine.CODEC.decode(line.value()), out);
+                write(line.value(), out);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -87,12 +114,17 @@ public final class ExportLineJsonMapper {
 
     /** Writes one line, with its line break. */
     public void write(ExportLine line, JsonGenerator out) throws IOException {
-        var generic = (Map.Entry<?, ?>) Objects.requireNonNull(LINES.values.decode(ExportLine.CODEC.encode(line)));
-        SchemaTypeNode type = Objects.requireNonNull(LINES.type.field((String) generic.getKey()))
-                .type();
+        write(ExportLine.CODEC.encode(line), out);
+    }
+
+    /** Writes an encoded line, with its line break, and returns the line's kind. */
+    public String write(byte[] line, JsonGenerator out) throws IOException {
+        var generic = (Map.Entry<?, ?>) Objects.requireNonNull(LINES.values.decode(line));
+        LineKind kind = Objects.requireNonNull(KINDS_BY_RECORD.get(generic.getKey()));
+        SchemaTypeNode type = kind.type;
         List<?> components = (List<?>) generic.getValue();
         out.writeStartObject();
-        out.writeStringField("kind", kindOf(type.name));
+        out.writeStringField("kind", kind.name);
         for (int i = 0; i < components.size(); i++) {
             SchemaTypeNode.Field field = type.fields.get(i);
             if (components.get(i) instanceof byte[] value) {
@@ -108,6 +140,7 @@ public final class ExportLineJsonMapper {
         }
         out.writeEndObject();
         out.writeRaw('\n');
+        return kind.name;
     }
 
     private void writeValue(
@@ -144,10 +177,6 @@ public final class ExportLineJsonMapper {
         };
     }
 
-    private static String kindOf(String recordName) {
-        return Character.toLowerCase(recordName.charAt(0)) + recordName.substring(1);
-    }
-
     /**
      * Converts a JSON object from {@link JsonObjectReader} to an export line. If the object is the file's header, its
      * schemas are used for all later lines.
@@ -155,31 +184,31 @@ public final class ExportLineJsonMapper {
      * @throws IllegalArgumentException with a message that begins with the name of the invalid field
      */
     public ExportLine read(Map<String, @Nullable Object> object) {
-        Object kind = Objects.requireNonNullElse(object.remove("kind"), "state");
-        SchemaTypeNode.Field permitted = LINES.type.fields.stream()
-                .filter(field -> kindOf(field.name()).equals(kind))
-                .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException("kind: " + EntityStringValidator.quoted(kind.toString())
-                        + " is not known; use state, row or timer, or a newer release"));
-        if (kind.equals("header") && !String.valueOf(object.get("version")).equals("" + ExportLine.Header.VERSION)) {
+        Object name = Objects.requireNonNullElse(object.remove("kind"), "state");
+        LineKind kind = KINDS.get(name);
+        if (kind == null) {
+            throw new IllegalArgumentException("kind: " + EntityStringValidator.quoted(name.toString())
+                    + " is not known; use state, row or timer, or a newer release");
+        }
+        if (name.equals("header") && !String.valueOf(object.get("version")).equals("" + ExportLine.Header.VERSION)) {
             throw new IllegalArgumentException("version: " + object.get("version") + " must be "
                     + ExportLine.Header.VERSION + "; import the file with the release that exported it");
         }
-        Map<String, @Nullable Object> unread = new LinkedHashMap<>(object);
         List<@Nullable Object> components = new ArrayList<>();
-        for (SchemaTypeNode.Field field : permitted.type().fields) {
-            if (field.type().kind.equals("byte[]")) {
-                components.add(readValue(field.name(), object));
-                unread.remove(field.name() + "Schema");
-                unread.remove(field.name() + "Bytes");
+        for (SchemaTypeNode.Field field : kind.type.fields) {
+            Siblings siblings = kind.values.get(field.name());
+            if (siblings != null) {
+                components.add(readValue(field.name(), siblings, object));
+                object.remove(siblings.schema);
+                object.remove(siblings.bytes);
             } else if (object.containsKey(field.name())) {
                 components.add(LENIENT.read(field.name(), field.type(), object.get(field.name())));
             } else {
                 components.add(field.type().defaultValue());
             }
         }
-        ValueJsonConverter.requireKnownFields("", permitted.type(), unread);
-        ExportLine line = construct(Map.entry(permitted.name(), components));
+        ValueJsonConverter.requireKnownFields("", kind.type, object);
+        ExportLine line = construct(Map.entry(kind.type.name, components));
         if (line instanceof ExportLine.Header header) {
             header.schemas().forEach((role, bytes) -> ofFile.put(role, schemaOf("schemas", bytes)));
             values = LENIENT;
@@ -206,14 +235,14 @@ public final class ExportLineJsonMapper {
     }
 
     @SuppressWarnings("NullAway") // NullAway cannot tell that the codec accepts null.
-    private byte @Nullable [] readValue(String field, Map<String, @Nullable Object> object) {
-        if (object.get(field + "Bytes") != null) {
+    private byte @Nullable [] readValue(String field, Siblings siblings, Map<String, @Nullable Object> object) {
+        if (object.get(siblings.bytes) != null) {
             if (!field.equals("result") || object.get("commandClass") != null) {
                 throw new IllegalArgumentException(
                         field + "Bytes: was stored before level 9, and has no schema. Let the"
                                 + " message run or discard it, and export again");
             }
-            return bytesOf(field + "Bytes", object);
+            return bytesOf(siblings.bytes, object);
         } else if (!object.containsKey(field)) {
             return null;
         }
@@ -224,9 +253,9 @@ public final class ExportLineJsonMapper {
                 json instanceof Map<?, ?> named && !named.isEmpty()
                         ? named.keySet().iterator().next()
                         : "");
-        ValueSchema schema = object.get(field + "Schema") == null
+        ValueSchema schema = object.get(siblings.schema) == null
                 ? ofFile.get(role)
-                : schemaOf(field + "Schema", bytesOf(field + "Schema", object));
+                : schemaOf(siblings.schema, bytesOf(siblings.schema, object));
         if (schema == null) {
             String prefix = role.substring(0, role.indexOf(' ') + 1);
             throw new IllegalArgumentException(

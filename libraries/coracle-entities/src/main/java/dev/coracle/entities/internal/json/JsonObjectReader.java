@@ -133,7 +133,7 @@ public final class JsonObjectReader {
     }
 
     private Map<String, @Nullable Object> readObject() throws IOException {
-        Map<String, @Nullable Object> fields = new LinkedHashMap<>(2);
+        Map<String, @Nullable Object> fields = new LinkedHashMap<>(4);
         while (parser.nextToken() != JsonToken.END_OBJECT) {
             String name = names.computeIfAbsent(parser.currentName(), first -> {
                 chars += first.length() + NAME_OVERHEAD_CHARS;

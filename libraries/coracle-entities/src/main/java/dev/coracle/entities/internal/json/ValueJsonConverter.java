@@ -107,6 +107,14 @@ record ValueJsonConverter(boolean requiresPrimitives, Consumer<String> warnings)
         }
     }
 
+    private @Nullable Object readField(SchemaTypeNode.Field field, @Nullable Object json) {
+        try {
+            return read(field.type(), json);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("." + field.name() + e.getMessage());
+        }
+    }
+
     private @Nullable Object read(SchemaTypeNode type, @Nullable Object json) {
         if (json == null && !type.isPrimitive()) {
             return type.kind.equals(SchemaTypeNode.OPTIONAL) ? List.of() : null;
@@ -148,7 +156,7 @@ record ValueJsonConverter(boolean requiresPrimitives, Consumer<String> warnings)
         List<@Nullable Object> values = new ArrayList<>();
         for (SchemaTypeNode.Field field : type.fields) {
             if (object.containsKey(field.name())) {
-                values.add(read("." + field.name(), field.type(), object.get(field.name())));
+                values.add(readField(field, object.get(field.name())));
             } else if (requiresPrimitives && field.type().isPrimitive()) {
                 throw new IllegalArgumentException("." + field.name() + ": is missing, and must be "
                         + ScalarTextConverter.expectation(field.type().name));

@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs one step of a search on a replica's applied rows. The step is bounded, because commands wait for it. */
 final class FieldSearchStep {
-    static final int MAX_ROWS = 512;
+    static final int MAX_ROWS = 2048;
+
+    /** Limits the states that a step rules out. */
+    private static final int MAX_SKIPPED_BYTES = 1 << 20;
 
     /** Limits the states that the caller must compare, because it holds them in memory while it pauses. */
     private static final int MAX_UNCOMPARED_BYTES = 64 << 10;
@@ -40,6 +43,7 @@ final class FieldSearchStep {
     private int rowsLeft;
     private int matches;
     private long bytes;
+    private long skippedBytes;
     private long uncomparedBytes;
     private @Nullable String next;
 
@@ -108,6 +112,7 @@ final class FieldSearchStep {
             if (--rowsLeft == 0
                     || matches == search.limit()
                     || bytes >= ShardRowPage.FULL_BYTES
+                    || skippedBytes >= MAX_SKIPPED_BYTES
                     || uncomparedBytes >= MAX_UNCOMPARED_BYTES) {
                 next = RowKeys.textAt(key, prefix.length);
             }
@@ -125,7 +130,7 @@ final class FieldSearchStep {
             uncomparedBytes += hash == 0 ? row.length : 0;
             bytes += key.length + value.length;
         } else {
-            bytes += row.length;
+            skippedBytes += row.length;
         }
     }
 }

@@ -141,6 +141,7 @@ public final class ShardBatchBuilder {
         while (hasTaskUpdates && batch.bytes() + calls.answerBytes < Batch.FULL_BYTES) {
             hasTaskUpdates = outcomes.getAsBoolean();
         }
+        indexes.finish(batch.rows);
         cursors.save(queue);
         // If timers or messages were skipped, propose the batch even if it is empty. Applying it triggers the next
         // batch, which continues after the skipped items.

@@ -23,8 +23,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +60,13 @@ final class ShardExporter {
     private final UncommittedBatchState batch;
     private final boolean hasCurrentUntaggedCommands;
     private final List<ShardRowPage.Item> items = new ArrayList<>();
+
+    /** For each length of entity keys, a row key below which the entities that are yet to be visited own no rows. */
+    private final Map<Integer, byte[]> firstOwnedRows = new HashMap<>();
+
+    /** The last row that has been read from the current section. */
+    private byte[] lastRead = {0};
+
     private byte[] sortKey = {};
     private long bytes;
 
@@ -84,6 +93,7 @@ final class ShardExporter {
             ShardRowPage found;
             do {
                 found = read(from, RowKeys.all(kind), ROWS_PER_SCAN, PAGE_BYTES);
+                found.items().forEach(item -> lastRead = item.row());
                 for (ShardRowPage.Item item : found.items()) {
                     setSortKey(item.row());
                     byte[] last = visit(item.row(), item.value(), false);
@@ -145,7 +155,7 @@ final class ShardExporter {
                         "the state",
                         () -> new ExportLine.State(
                                 key, current(schemas.own.state, stored, () -> schemas.decodeState(stored))));
-                return addOwned(key, state.incarnation(), null, isShown);
+                return isShown || mayOwnRows(key) ? addOwned(key, state.incarnation(), null, isShown) : null;
             }
             case RowKeys.KEPT -> add(RowKeys.entityOf(row), "an idempotency key", () -> keptOutcome(row, value));
             case RowKeys.PARKED -> {
@@ -161,6 +171,24 @@ final class ShardExporter {
             }
         }
         return null;
+    }
+
+    /**
+     * Returns false if an entity has no timers, tasks or table rows. Those rows are sorted by the length of the entity's
+     * key first, so one search covers all entities with keys of that length, up to the next that has such a row.
+     */
+    private boolean mayOwnRows(String key) {
+        byte[] prefix = RowKeys.of(RowKeys.OWNED, key);
+        byte[] end = RowKeys.end(prefix);
+        byte[] first = firstOwnedRows.get(prefix.length);
+        if (first == null || Arrays.compareUnsigned(first, prefix) < 0) {
+            // The bound keeps each page from stepping over the deleted rows of all later pages.
+            byte[] bound = RowKeys.with(Arrays.copyOf(prefix, RowKeys.ENTITY_OFFSET), RowKeys.entityOfState(lastRead));
+            bound = Arrays.compareUnsigned(bound, end) < 0 ? end : bound;
+            first = Objects.requireNonNullElse(batch.rows.firstKey(prefix, bound), bound);
+            firstOwnedRows.put(prefix.length, first);
+        }
+        return Arrays.compareUnsigned(first, end) < 0;
     }
 
     /**

@@ -11,6 +11,7 @@ import dev.coracle.node.StorageException;
 import dev.coracle.rocksdb.RocksDbStateMachine;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,9 @@ import org.rocksdb.TablePropertiesCollectorFactory;
 final class RocksDbShard extends RocksDbStateMachine<ShardRequest, ShardResponse> implements ShardStateMachine {
     private final ShardState state;
     private final RocksRangeScanner scanner = new RocksRangeScanner();
+
+    /** The key of the last failed lookup since the last write. Indexes repeat that lookup for each new entity. */
+    private byte @Nullable [] absentKey;
 
     RocksDbShard(EntitySchema<?> schema, String group, CrossShardPoisonJobTracker hostSuspects) {
         state = new ShardState(schema, group, new DiskRows(), hostSuspects, ScanBudget.PROCESS);
@@ -46,6 +50,7 @@ final class RocksDbShard extends RocksDbStateMachine<ShardRequest, ShardResponse
     @Override
     public synchronized void open(Path directory) throws IOException, StorageException {
         scanner.knownEmpty.clear();
+        absentKey = null;
         super.open(directory);
         try {
             state.load();
@@ -64,7 +69,11 @@ final class RocksDbShard extends RocksDbStateMachine<ShardRequest, ShardResponse
     private final class DiskRows implements RowStore {
         @Override
         public byte @Nullable [] get(byte[] key) {
-            return RocksDbShard.this.get(key);
+            synchronized (RocksDbShard.this) {
+                byte[] value = Arrays.equals(key, absentKey) ? null : RocksDbShard.this.get(key);
+                absentKey = value == null ? key : null;
+                return value;
+            }
         }
 
         /**
@@ -91,6 +100,7 @@ final class RocksDbShard extends RocksDbStateMachine<ShardRequest, ShardResponse
         @Override
         public void write(List<Batch.Write> writes) {
             synchronized (RocksDbShard.this) {
+                absentKey = null;
                 store(writes);
                 for (Batch.Write write : writes) {
                     if (write.value() != null) {

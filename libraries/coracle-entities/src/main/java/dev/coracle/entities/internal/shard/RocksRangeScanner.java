@@ -79,12 +79,12 @@ final class RocksRangeScanner {
                 ReadOptions bounds = new ReadOptions().setIterateLowerBound(low).setIterateUpperBound(high);
                 RocksIterator rows = db.newIterator(bounds)) {
             byte[] key = null;
+            long counted = counters.getInternalDeleteSkippedCount();
             do {
                 byte[] previous = key;
-                long before = counters.getInternalDeleteSkippedCount();
-                step(rows, previous == null, descending);
-                long tombstones = counters.getInternalDeleteSkippedCount() - before;
-                key = rows.isValid() ? rows.key() : null;
+                key = step(rows, previous == null, descending) ? rows.key() : null;
+                long tombstones = counters.getInternalDeleteSkippedCount() - counted;
+                counted += tombstones;
                 if (tombstones >= MIN_PER_RANGE) {
                     byte[] below = descending ? key : previous;
                     byte[] above = descending ? previous : key;
@@ -110,10 +110,10 @@ final class RocksRangeScanner {
     }
 
     /**
-     * Moves the iterator to its first or next row, and throws if the read failed. Without this check, a range that
-     * could not be read would look empty.
+     * Moves the iterator to its first or next row, and returns false if there is none. Throws if the read failed,
+     * because a range that could not be read would otherwise look empty.
      */
-    private static void step(RocksIterator rows, boolean first, boolean descending) throws RocksDBException {
+    private static boolean step(RocksIterator rows, boolean first, boolean descending) throws RocksDBException {
         if (first && descending) {
             rows.seekToLast();
         } else if (first) {
@@ -123,7 +123,11 @@ final class RocksRangeScanner {
         } else {
             rows.next();
         }
+        if (rows.isValid()) {
+            return true;
+        }
         rows.status();
+        return false;
     }
 
     /** Switches to a new write buffer and flushes the old one in the background, unless that could stall writes or fail. */
