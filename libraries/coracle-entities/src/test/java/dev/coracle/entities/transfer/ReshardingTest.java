@@ -177,7 +177,7 @@ class ReshardingTest {
     /** Kills one import halfway, and crashes leaders during the next. */
     private static void importWithCrashes(TransferCluster cluster, String file) throws IOException {
         String padding = LongStream.range(0, 4000)
-                .mapToObj(i -> "{\"key\":\"" + "x".repeat(100) + i + "\",\"state\":{}}\n")
+                .mapToObj(i -> "{\"key\":\"" + "x".repeat(250) + i + "\",\"state\":{}}\n")
                 .collect(Collectors.joining());
         byte[] longer = (file.substring(0, file.lastIndexOf('{')) + padding).getBytes(UTF_8);
         assertThatThrownBy(() ->

@@ -33,11 +33,13 @@ import org.jspecify.annotations.Nullable;
  * import is committed when shard 0 resumes. If it is interrupted after that, a retry only resumes the other shards.
  */
 public final class EntityImporter {
-    /**
-     * The target size of one request to a shard. Each shard has one request in flight, while the next one is being
-     * filled.
-     */
-    private static final int REQUEST_BYTES = 48 << 10;
+    /** The size that the requests to all shards aim for together, within the following bounds for each. */
+    private static final int TOTAL_REQUEST_BYTES = 3 << 20;
+
+    private static final int MIN_REQUEST_BYTES = 48 << 10;
+
+    /** The rows of a larger request would rarely fit into one batch, and the rest would have to be sent again. */
+    private static final int MAX_REQUEST_BYTES = 192 << 10;
 
     /**
      * The maximum size of one imported item. It leaves space for the item's keys and schemas in addition to the largest
@@ -52,6 +54,9 @@ public final class EntityImporter {
     private final ExportLineJsonMapper json;
     private final List<String> warnings = new ArrayList<>();
 
+    /** The target size of a request. Each shard has one request in flight, while the next one is being filled. */
+    private final int requestBytes;
+
     /** An earlier import that shard 0 has completed. */
     private final @Nullable Import committed;
 
@@ -61,6 +66,7 @@ public final class EntityImporter {
         this.runId = runId;
         in = new JsonObjectReader(file);
         before = shards.statuses();
+        requestBytes = Math.max(MIN_REQUEST_BYTES, Math.min(MAX_REQUEST_BYTES, TOTAL_REQUEST_BYTES / before.size()));
         json = new ExportLineJsonMapper(before.get(0).schemas());
         Import earlier = before.get(0).fence().lastImport();
         committed = earlier != null && earlier.phase() == Phase.COMPLETE ? earlier : null;
@@ -280,10 +286,10 @@ public final class EntityImporter {
             }
             unconfirmed.add(new NumberedItem(in.line(), item, bytes));
             unconfirmedBytes += bytes.length;
-            if (inFlight == null && unconfirmedBytes >= REQUEST_BYTES) {
+            if (inFlight == null && unconfirmedBytes >= requestBytes) {
                 send();
             }
-            sendWhileAbove(2L * REQUEST_BYTES);
+            sendWhileAbove(2L * requestBytes);
         }
 
         /**
@@ -319,7 +325,7 @@ public final class EntityImporter {
         private RetriedRequest<ExportImportRequest.Step> send() {
             List<byte[]> items = new ArrayList<>();
             long bytes = 0;
-            for (var next = unconfirmed.iterator(); next.hasNext() && bytes < REQUEST_BYTES; ) {
+            for (var next = unconfirmed.iterator(); next.hasNext() && bytes < requestBytes; ) {
                 items.add(next.next().bytes);
                 bytes += items.get(items.size() - 1).length;
             }
