@@ -20,10 +20,10 @@ public final class ScanBudget {
 
     /**
      * Returns how long a replica must pause after it has scanned for the given time. While commands are running, scans
-     * get a quarter of each replica's time and an eighth of the processors. Otherwise they get half of the processors.
+     * get an eighth of each replica's time and a sixteenth of the processors. Otherwise they get half of the processors.
      */
     long pauseNanos(long workNanos, boolean hasCommands) {
-        double slowdown = Math.max(1, 2.0 * scanning.size() / processors) * (hasCommands ? 4 : 1);
+        double slowdown = Math.max(1, 2.0 * scanning.size() / processors) * (hasCommands ? 8 : 1);
         return (long) (workNanos * (slowdown - 1));
     }
 }

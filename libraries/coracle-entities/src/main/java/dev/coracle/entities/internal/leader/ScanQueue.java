@@ -27,8 +27,8 @@ public final class ScanQueue {
     /** Limits a pause, so that waiting steps get a response before their timeout. */
     private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
 
-    /** Steps run back to back for this long, because each return to the applier has its own delay. */
-    private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+    /** Steps run back to back for this long. Each return to the applier has its own delay, but commands wait meanwhile. */
+    private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     /** Commands count as running for this long after a batch. */
     private static final long BUSY_NANOS = TimeUnit.SECONDS.toNanos(1);

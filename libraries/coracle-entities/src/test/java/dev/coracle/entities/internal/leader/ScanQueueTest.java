@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Scans on a virtual clock, which each step advances, normally by two milliseconds. */
+/** Scans on a virtual clock, which each step advances, normally by a millisecond. */
 class ScanQueueTest implements DecidingStateMachine.Environment {
     private static final long MILLI = 1_000_000;
     private static final long SECOND = 1000 * MILLI;
@@ -42,7 +42,7 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
     private final List<Throwable> failures = new ArrayList<>();
     private ScanBudget budget = new ScanBudget(2);
     private boolean hasCommands = true;
-    private long stepNanos = 2 * MILLI;
+    private long stepNanos = MILLI;
     private long nowNanos;
     private long workNanos;
     private long lastNumber;
@@ -107,7 +107,7 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
     }
 
     @ParameterizedTest
-    @CsvSource({"1, 16, true, 0.25", "16, 2, true, 0.25", "16, 4, true, 0.5", "1, 2, false, 1", "16, 1, false, 0.5"})
+    @CsvSource({"1, 16, true, 0.125", "16, 2, true, 0.125", "16, 4, true, 0.25", "1, 2, false, 1", "16, 1, false, 0.5"})
     void scansGetTheirShareOfTheTime(int replicas, int processors, boolean commandsRun, double share) {
         budget = new ScanBudget(processors);
         hasCommands = commandsRun;
@@ -217,7 +217,7 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
         ScanQueue queue = newQueue();
         IntStream.range(0, 30_000).forEach(i -> scan(queue, 2, i * 4 * MILLI));
         drain();
-        assertThat((double) workNanos / nowNanos).isLessThan(0.28);
+        assertThat((double) workNanos / nowNanos).isLessThan(0.14);
     }
 
     @Test
@@ -227,7 +227,7 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
         var unused = queue.add(searchAt(0, 2), 0, Duration.ofMillis(1));
         nowNanos += MILLI;
         drain();
-        assertThat(workNanos).isEqualTo(2 * MILLI);
+        assertThat(workNanos).isEqualTo(MILLI);
     }
 
     @Test
