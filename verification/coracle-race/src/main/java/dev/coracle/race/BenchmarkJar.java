@@ -41,6 +41,11 @@ public record BenchmarkJar(Path jar) {
                 .normalize());
     }
 
+    /** Returns the checkout's {@code coracle} script. */
+    public static Path launcher() {
+        return ownJar().resolveSibling("../../../coracle").normalize();
+    }
+
     /** Returns the libraries that the jar's manifest lists. */
     public List<Path> libraries() {
         return Stream.of(manifestClassPath().split(" "))

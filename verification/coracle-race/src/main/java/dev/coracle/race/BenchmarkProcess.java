@@ -97,6 +97,13 @@ public final class BenchmarkProcess {
         throw new BenchmarkFailedException("a process did not answer in " + PATIENCE.toSeconds() + " s");
     }
 
+    /** Waits for the process to exit, and throws an exception that begins with {@code name} if it has failed. */
+    public void awaitSuccess(String name) throws InterruptedException, BenchmarkFailedException {
+        if (process.waitFor() != 0) {
+            throw new BenchmarkFailedException(name + " " + failure());
+        }
+    }
+
     /**
      * Waits for the process to exit, and returns a phrase such as "failed with status 1", followed by its last lines of
      * output.

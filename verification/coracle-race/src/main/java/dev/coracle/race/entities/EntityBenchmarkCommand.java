@@ -36,7 +36,8 @@ public final class EntityBenchmarkCommand implements Callable<Integer> {
     public enum Part {
         DEPOSITS,
         SCALE,
-        TASKS
+        TASKS,
+        JOBS
     }
 
     @Spec
@@ -46,14 +47,16 @@ public final class EntityBenchmarkCommand implements Callable<Integer> {
             paramLabel = "PART",
             description = "deposits: beside a hand-written machine, and all to one account. scale: rate and heap with"
                     + " 20 times the accounts, each with a timer and a key, beside twice the accounts. tasks: completed tasks a"
-                    + " second, beside plain deposits. Default: all.")
+                    + " second, beside plain deposits. jobs: seconds for an import, an export, lists, searches and a backup,"
+                    + " on hosts in this process. Default: all.")
     private List<Part> parts = List.of(Part.values());
 
     @Option(
             names = "--postgres",
             paramLabel = "DIR",
             description = "The folder with PostgreSQL's programs, which pg_config --bindir prints. With it, the"
-                    + " part deposits also measures those with a key, a booking and an event, beside PostgreSQL.")
+                    + " part deposits also measures those with a key, a booking and an event, beside PostgreSQL,"
+                    + " and the part jobs runs on PostgreSQL too.")
     private @Nullable Path postgres;
 
     @Option(
@@ -91,6 +94,7 @@ public final class EntityBenchmarkCommand implements Callable<Integer> {
                     case DEPOSITS -> race.deposits(postgres);
                     case SCALE -> race.scale();
                     case TASKS -> race.tasks();
+                    case JOBS -> new BulkJobBenchmark(trials, accounts).run(options.turns(), postgres, out);
                 }
             }
         } catch (BenchmarkFailedException | SQLException | CompletionException e) {

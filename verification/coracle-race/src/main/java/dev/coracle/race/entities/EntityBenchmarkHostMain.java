@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
 
 /**
  * A child process of the {@code race entities} benchmark that runs one host or all three. It prints a metric whenever
@@ -52,21 +53,18 @@ final class EntityBenchmarkHostMain {
         BlockingQueue<String> orders = BenchmarkProcessMain.readOrders();
         BenchmarkClusterConfig site =
                 BenchmarkClusterConfig.parse(Arrays.asList(arguments).subList(1, arguments.length));
-        // Start the hosts concurrently, because starting a host of a new cluster blocks until a majority is running.
-        List<CompletableFuture<RaftHost>> starts = Arrays.stream(arguments[0].split(",", -1))
-                .map(number -> CompletableFuture.supplyAsync(
-                        () -> start(Integer.parseInt(number), site),
-                        task -> DaemonThreadStarter.start("race-start-" + number, task::run)))
-                .toList();
-        starts.forEach(start -> start.join().awaitLeaders(Duration.ofMinutes(1)).join());
+        List<RaftHost> hosts = start(
+                Arrays.stream(arguments[0].split(",", -1)).map(Integer::valueOf).toList(),
+                site,
+                EntityBenchmarkHostMain::newBuilder);
         while (true) {
             BenchmarkProcessMain.answer(String.valueOf(
                     switch (Figure.valueOf(orders.take())) {
                         case HEAP -> ServiceUnderTest.usedHeapBytes();
                         case EVENTS -> PUBLISHED.sum();
                         case TASKS_AND_TIMERS ->
-                            starts.stream()
-                                    .flatMap(start -> start.join().replicas().values().stream())
+                            hosts.stream()
+                                    .flatMap(host -> host.replicas().values().stream())
                                     .map(replica -> replica.effectsStatus())
                                     .mapToLong(status -> status.tasks() + status.timers())
                                     .sum();
@@ -74,15 +72,32 @@ final class EntityBenchmarkHostMain {
         }
     }
 
-    private static RaftHost start(int number, BenchmarkClusterConfig site) {
+    private static RaftHostBuilder newBuilder() {
         RaftHostBuilder builder = Account.TYPE.addTo(RaftHost.builder(), SHARDS);
         EntityHost.of(builder).handler(Account.NOTIFY, (balance, attempt) -> new Account.Notified());
+        return builder.shards(HandWrittenAccountStateMachine.SHARDS, HandWrittenAccountStateMachine.TYPE, SHARDS)
+                .publisher(Account.BOOKED, Publisher.blocking(events -> PUBLISHED.add(events.size())));
+    }
+
+    /** Starts hosts in this process, and waits until their shards have leaders. */
+    static List<RaftHost> start(
+            List<Integer> numbers, BenchmarkClusterConfig site, Supplier<RaftHostBuilder> builders) {
+        // Start the hosts concurrently, because starting a host of a new cluster blocks until a majority is running.
+        List<CompletableFuture<RaftHost>> starts = numbers.stream()
+                .map(number -> CompletableFuture.supplyAsync(
+                        () -> start(number, site, builders.get()),
+                        task -> DaemonThreadStarter.start("race-start-" + number, task::run)))
+                .toList();
+        List<RaftHost> hosts = starts.stream().map(CompletableFuture::join).toList();
+        hosts.forEach(host -> host.awaitLeaders(Duration.ofMinutes(1)).join());
+        return hosts;
+    }
+
+    private static RaftHost start(int number, BenchmarkClusterConfig site, RaftHostBuilder builder) {
         try {
-            return builder.shards(HandWrittenAccountStateMachine.SHARDS, HandWrittenAccountStateMachine.TYPE, SHARDS)
-                    .raftAddress(site.address(number))
+            return builder.raftAddress(site.address(number))
                     .dataDirectory(site.folder().resolve("host-" + number))
                     .founders(site.addresses().toArray(String[]::new))
-                    .publisher(Account.BOOKED, Publisher.blocking(events -> PUBLISHED.add(events.size())))
                     .start();
         } catch (StartException | StorageException e) {
             throw new IllegalStateException("Host " + (number + 1) + " did not start", e);

@@ -64,11 +64,9 @@ final class PostgresServers implements AutoCloseable {
     void start() throws IOException, InterruptedException, BenchmarkFailedException {
         Path passwordFile = Files.writeString(folder.resolve("password"), password);
         if (runsAsNobody) {
-            await("chown", trials.start(List.of("chown", "-R", "nobody", folder.toString())));
+            trials.start(List.of("chown", "-R", "nobody", folder.toString())).awaitSuccess("chown");
         }
-        await(
-                runsAsNobody ? "initdb, whose user nobody must be able to reach --dir and --postgres," : "initdb",
-                launch(
+        launch(
                         program("initdb"),
                         "-D",
                         data(0),
@@ -77,14 +75,18 @@ final class PostgresServers implements AutoCloseable {
                         "--pwfile=" + passwordFile,
                         "--encoding=UTF8",
                         "--locale=C",
-                        "--no-sync"));
+                        "--no-sync")
+                .awaitSuccess(
+                        runsAsNobody
+                                ? "initdb, whose user nobody must be able to reach --dir and --postgres,"
+                                : "initdb");
         Files.writeString(
                 Path.of(data(0), "postgresql.auto.conf"),
                 SETTINGS + "primary_conninfo = 'host=" + BenchmarkClusterConfig.HOST + " port=" + ports.get(0)
                         + " user=race password=" + password + "'\n");
         for (int standby = 1; standby < BenchmarkNode.COUNT; standby++) {
-            await("cp", launch("cp", "-Rp", data(0), data(standby)));
-            await("touch", launch("touch", data(standby) + "/standby.signal"));
+            launch("cp", "-Rp", data(0), data(standby)).awaitSuccess("cp");
+            launch("touch", data(standby) + "/standby.signal").awaitSuccess("touch");
         }
         for (int server = 0; server < BenchmarkNode.COUNT; server++) {
             servers.add(launch(
@@ -143,6 +145,19 @@ final class PostgresServers implements AutoCloseable {
         }
     }
 
+    /** Runs a statement in {@code psql}, with sequential scans enabled, and discards its result. */
+    void psql(String statement) throws IOException, InterruptedException, BenchmarkFailedException {
+        runClient("psql", "-AtX", "-o", "/dev/null", "-c", "SET enable_seqscan = on", "-c", statement);
+    }
+
+    /** Runs one of PostgreSQL's client programs on the primary. */
+    void runClient(String name, String... arguments)
+            throws IOException, InterruptedException, BenchmarkFailedException {
+        List<String> command = new ArrayList<>(List.of(program(name), "-d", url().substring("jdbc:".length())));
+        command.addAll(List.of(arguments));
+        trials.start(command).awaitSuccess(name);
+    }
+
     private String data(int server) {
         return folder.resolve("server-" + server).toString();
     }
@@ -156,13 +171,6 @@ final class PostgresServers implements AutoCloseable {
                 runsAsNobody ? List.of("setpriv", "--reuid=nobody", "--regid=65534", "--clear-groups") : List.of());
         command.addAll(List.of(words));
         return trials.start(command);
-    }
-
-    private static void await(String name, BenchmarkProcess process)
-            throws InterruptedException, BenchmarkFailedException {
-        if (process.process().waitFor() != 0) {
-            throw new BenchmarkFailedException(name + " " + process.failure());
-        }
     }
 
     /** Stops the servers with pg_ctl, because a killed server would leave its shared memory behind. */
