@@ -332,26 +332,6 @@ class MessageCodecTest {
     }
 
     @Test
-    void bytesAboveTheLimitAreRefusedUnread() throws Exception {
-        ByteBuffer source = ByteBuffer.wrap(MessageCodec.of(ETCD).messages().encode(APPEND_11));
-        int size = source.remaining();
-        assertThat(MessageCodec.of(ETCD).messages().decode(source, size)).isEqualTo(APPEND_11);
-        assertThatThrownBy(() -> MessageCodec.of(ETCD).messages().decode(source, size - 1))
-                .isInstanceOf(CodecException.class)
-                .hasMessage("size at byte 0: 28 bytes are more than the limit of 27");
-    }
-
-    @Test
-    void writingPastTheEndIsRefusedAndChangesNothing() {
-        byte[] target = new byte[6];
-        assertThatThrownBy(() -> MessageCodec.of(ETCD).entries().write(EMPTY_11, target, 1))
-                .isInstanceOf(IndexOutOfBoundsException.class);
-        assertThatThrownBy(() -> MessageCodec.of(ETCD).entries().write(EMPTY_11, ByteBuffer.wrap(target, 1, 5)))
-                .isInstanceOf(IndexOutOfBoundsException.class);
-        assertThat(target).containsOnly(0);
-    }
-
-    @Test
     void decodedBytesAreNotSharedWithTheirSource() throws Exception {
         byte[] source = MessageCodec.of(ETCD).entries().encode(new Entry(1, 1, EntryType.NORMAL, ascii("abc")));
         Entry entry = MessageCodec.of(ETCD).entries().decode(source);
@@ -395,15 +375,11 @@ class MessageCodecTest {
         assertThat(codec.decode(bytes)).isEqualTo(value);
 
         byte[] framed = new byte[size + 5];
-        assertThat(codec.write(value, framed, 3)).isEqualTo(size);
-        assertThat(Arrays.copyOfRange(framed, 3, 3 + size)).isEqualTo(bytes);
+        System.arraycopy(bytes, 0, framed, 3, size);
         assertThat(codec.decode(framed, 3, size)).isEqualTo(value);
 
         for (ByteBuffer buffer : List.of(ByteBuffer.allocate(size + 5), ByteBuffer.allocateDirect(size + 5))) {
-            buffer.position(2);
-            codec.write(value, buffer);
-            assertThat(buffer.position()).isEqualTo(2 + size);
-            buffer.flip().position(2);
+            buffer.position(2).put(bytes).flip().position(2);
             assertThat(codec.decode(buffer)).isEqualTo(value);
             assertThat(codec.decode(buffer.asReadOnlyBuffer())).isEqualTo(value);
             assertThat(buffer.remaining()).isEqualTo(size);

@@ -111,30 +111,6 @@ public abstract class Codec<T> {
     }
 
     /**
-     * Encodes a value into an array at the given offset, and returns the number of bytes written.
-     *
-     * @throws IndexOutOfBoundsException if the value does not fit, in which case nothing is written
-     */
-    public final int write(T value, byte[] target, int offset) {
-        Measured<T> measured = measure(value);
-        int size = measured.size();
-        Objects.checkFromIndexSize(offset, size, target.length);
-        write(measured, CodedOutputStream.newInstance(target, offset, size));
-        return size;
-    }
-
-    /**
-     * Encodes a value into a buffer at its position, and advances the position.
-     *
-     * @throws IndexOutOfBoundsException if the value does not fit, in which case nothing is written
-     */
-    public final void write(T value, ByteBuffer target) {
-        Measured<T> measured = measure(value);
-        Objects.checkFromIndexSize(0, measured.size(), target.remaining());
-        write(measured, CodedOutputStream.newInstance(target));
-    }
-
-    /**
      * Decodes a value from a whole byte array.
      *
      * @throws CodecException if the bytes are not a valid encoding
@@ -160,19 +136,6 @@ public abstract class Codec<T> {
      */
     public final T decode(ByteBuffer source) throws CodecException {
         return read(ProtobufReader.of(source));
-    }
-
-    /**
-     * Decodes a value of limited size from a buffer's remaining bytes, without changing its position.
-     *
-     * @param limitBytes the maximum input size; larger input is rejected before anything is allocated
-     * @throws CodecException if the input is too large, or is not a valid encoding
-     */
-    public final T decode(ByteBuffer source, int limitBytes) throws CodecException {
-        if (source.remaining() > limitBytes) {
-            throw new CodecException("size", 0, source.remaining() + " bytes are more than the limit of " + limitBytes);
-        }
-        return decode(source);
     }
 
     private static void write(Measured<?> value, CodedOutputStream out) {

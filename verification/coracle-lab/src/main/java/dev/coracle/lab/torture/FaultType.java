@@ -64,11 +64,6 @@ enum FaultType {
         return this == SLOW_SYNC || destroysData();
     }
 
-    /** Checks whether this fault needs file systems that can simulate a power cut. */
-    boolean isOfPower() {
-        return this == POWER || this == POWER_ALL;
-    }
-
     /** Checks whether this fault needs each member to be in its own network namespace. */
     boolean isOfLinks() {
         return this == CUT || this == ONE_WAY || this == ISOLATE || this == RESET || this == SLOW_LINK;

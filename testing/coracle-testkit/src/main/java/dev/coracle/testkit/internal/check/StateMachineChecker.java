@@ -266,11 +266,6 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
             return own;
         }
 
-        /** Returns how many commands this state machine has applied, including those covered by a restored snapshot. */
-        long count() {
-            return count;
-        }
-
         @Override
         public R apply(C command) {
             return note(command, () -> machine.apply(command));
