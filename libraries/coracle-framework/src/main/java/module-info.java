@@ -17,6 +17,7 @@ module dev.coracle {
     exports dev.coracle.internal.access to
             dev.coracle.entities,
             dev.coracle.junit,
+            dev.coracle.server,
             dev.coracle.spring,
             dev.coracle.store,
             dev.coracle.testkit;

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
@@ -126,6 +127,11 @@ final class PackageAccess extends FrameworkAccess {
     public <C, R extends @Nullable Object, S extends StateMachine<C, R>> RaftBuilder<C, R, S> commandLevel(
             RaftBuilder<C, R, S> builder, ToIntFunction<? super C> level) {
         return builder.commandLevel(level);
+    }
+
+    @Override
+    public void onBootstrapStatus(RaftBuilder<?, ?, ?> builder, Consumer<String> listener) {
+        builder.onBootstrapStatus(listener);
     }
 
     @Override

@@ -20,6 +20,7 @@ import dev.coracle.server.internal.web.WebApi;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -88,7 +89,7 @@ public class MemstoreCommand implements Callable<Integer> {
                 member.builder(store, config).storageObserver(observer).listener(observer);
         MemstoreHttpRoutes routes = new MemstoreHttpRoutes(member.maxEntryBytes(), process.webRequests());
         try (WebApi web = process.begin(member.isInsecure(), logLevels, routes);
-                Raft<MapCommand, Boolean, MapStateMachine> raft = builder.start();
+                Raft<MapCommand, Boolean, MapStateMachine> raft = start(builder, web);
                 MemberMeters meters = web == null ? null : new MemberMeters(raft, observer, store::registerMetrics)) {
             if (web != null && meters != null) {
                 routes.serve(raft);
@@ -96,5 +97,14 @@ public class MemstoreCommand implements Callable<Integer> {
             }
             return process.awaitEnd(raft, web, ", data " + member.directory());
         }
+    }
+
+    private static Raft<MapCommand, Boolean, MapStateMachine> start(
+            RaftBuilder<MapCommand, Boolean, MapStateMachine> builder, @Nullable WebApi web)
+            throws StartException, StorageException {
+        if (web != null) {
+            web.observeStartup(builder);
+        }
+        return builder.start();
     }
 }

@@ -84,7 +84,7 @@ public class StoreCommand implements Callable<Integer> {
         Store.Builder builder = Store.builder();
         Optional.ofNullable(member.requestTimeout()).ifPresent(builder::requestTimeout);
         try (WebApi web = process.begin(member.isInsecure(), logLevels, StateMachineHttpRoutes.NONE);
-                Store store = builder.start(settings);
+                Store store = builder.start(web == null ? settings : settings.andThen(web::observeStartup));
                 MemberMeters meters = web == null && clients == null
                         ? null
                         : new MemberMeters(store.member().orElseThrow(), observer, new StoreMetrics(store));

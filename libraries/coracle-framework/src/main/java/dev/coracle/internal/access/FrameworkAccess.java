@@ -28,6 +28,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
@@ -152,6 +153,9 @@ public abstract class FrameworkAccess {
      */
     public abstract <C, R extends @Nullable Object, S extends StateMachine<C, R>> RaftBuilder<C, R, S> commandLevel(
             RaftBuilder<C, R, S> builder, ToIntFunction<? super C> level);
+
+    /** Sets a listener that is told, on the starting thread, what a founder without data is waiting for. */
+    public abstract void onBootstrapStatus(RaftBuilder<?, ?, ?> builder, Consumer<String> listener);
 
     /** Returns a member's observer, so that a module can report an operation once even if it takes several requests. */
     public abstract Optional<RequestObserver> requestObserver(RaftBuilder<?, ?, ?> builder);

@@ -257,6 +257,7 @@ public final class BootstrapDiscovery implements AutoCloseable {
     public void waitFor(String what) {
         status = "it is waiting for " + what;
         port.setStatus(status);
+        settings.bootstrapStatusListener.accept(status);
         long sinceNanos = world.clock().nanoTime() - loggedNanos;
         if (sinceNanos >= (status.equals(loggedStatus) ? MAX_LOG_INTERVAL_NANOS : MIN_LOG_INTERVAL_NANOS)) {
             loggedStatus = status;

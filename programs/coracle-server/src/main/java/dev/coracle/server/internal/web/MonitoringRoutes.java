@@ -13,15 +13,13 @@ import java.util.function.Supplier;
  * {@code /health/ready}.
  */
 final class MonitoringRoutes {
-    private static final String STARTING = """
-            This member is still starting. The status page appears here when it has started.
-
-            A new cluster waits for the other addresses in --founders, and a member with --join waits for its cluster.
-            The member's log names the addresses that are missing.""";
+    private static final String STARTING =
+            "This member is still starting. The status page appears here when it has started.\n";
 
     private final PendingRequestLimiter pending;
     private final LateInitializedValue<MonitoringEndpoints> endpoints = new LateInitializedValue<>();
     private final LateInitializedValue<StatusPage> statusPage = new LateInitializedValue<>();
+    private volatile String startupStatus = "Its log says what it is waiting for.";
 
     MonitoringRoutes(PendingRequestLimiter pending) {
         this.pending = pending;
@@ -36,6 +34,10 @@ final class MonitoringRoutes {
         routes.post("/locks/free/{which}", this::show);
         routes.post("/locks/revoke/{lease}", this::show);
         MonitoringEndpoints.PATHS.forEach(path -> HttpExchangeUtils.answerReads(routes, path, this::monitor));
+    }
+
+    void showBootstrapStatus(String status) {
+        startupStatus = "It has no data, and " + status;
     }
 
     void serve(Raft<?, ?, ?> member, Supplier<String> metrics, StatusPage page) {
@@ -56,7 +58,7 @@ final class MonitoringRoutes {
 
     private void show(Context context) {
         if (!statusPage.isSet() && context.path().equals(StatusPage.PAGE)) {
-            HttpExchangeUtils.plain(context.status(503).header("Refresh", "1"), STARTING);
+            HttpExchangeUtils.plain(context.status(503).header("Refresh", "1"), STARTING + startupStatus);
             return;
         }
         StatusPage page = statusPage.get();

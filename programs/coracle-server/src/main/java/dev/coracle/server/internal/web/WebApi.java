@@ -1,6 +1,8 @@
 package dev.coracle.server.internal.web;
 
 import dev.coracle.Raft;
+import dev.coracle.RaftBuilder;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.metrics.StatusPage;
 import dev.coracle.node.transport.HostPort;
 import java.io.IOException;
@@ -51,6 +53,11 @@ public final class WebApi implements AutoCloseable {
     /** Returns the port on which the server listens. */
     public int port() {
         return server.port();
+    }
+
+    /** Lets the status page show which founders the member of {@code builder} is waiting for. */
+    public void observeStartup(RaftBuilder<?, ?, ?> builder) {
+        FrameworkAccess.get().onBootstrapStatus(builder, monitoring::showBootstrapStatus);
     }
 
     /** Starts serving requests, now that the member has started. */

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.sun.net.httpserver.HttpServer;
 import dev.coracle.GroupType;
 import dev.coracle.Raft;
+import dev.coracle.RaftBuilder;
 import dev.coracle.RaftHost;
 import dev.coracle.metrics.MemberObserver;
 import dev.coracle.metrics.StatusPage;
@@ -21,7 +22,10 @@ import dev.coracle.store.StoreException;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Jvm;
 import dev.coracle.testsupport.Ports;
+import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -196,6 +200,27 @@ class StatusPageBrowserTest {
         Await.until("the buttons are gone", () -> !browser.text("main").contains("Balance leaders"));
     }
 
+    @Test
+    void thePageNamesTheMissingFounderAndAppearsWhenItStarts() throws Exception {
+        String[] founders = {addresses.get(1), addresses.get(2)};
+        launchFirst(MemstoreMain.class, "--founders", String.join(",", founders));
+        Await.until("the web port is open", () -> isOpen(addresses.get(0)));
+
+        browser.open("http://" + addresses.get(0).replace("127.0.0.1", "cluster.test"));
+        browser.awaitText("body", "it is waiting for " + founders[1]);
+        opened.push(builder(2).founders(founders).start());
+        browser.awaitText("#detail", "Working voters: 2 of 2");
+    }
+
+    private static boolean isOpen(String address) {
+        URI uri = URI.create("//" + address);
+        try (Socket socket = new Socket(uri.getHost(), uri.getPort())) {
+            return socket.isConnected();
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
     private Store connect(String process) {
         Store store = Store.builder()
                 .processName(process)
@@ -207,7 +232,7 @@ class StatusPageBrowserTest {
     }
 
     /** Node 1 serves the page. It has a process of its own, so that it can be frozen. */
-    private Process startFirst(Class<?> program) throws Exception {
+    private Process launchFirst(Class<?> program, String... options) throws Exception {
         List<String> command = Jvm.small().command(program);
         // A web port on loopback accepts only the host name in --web-server.
         command.add(
@@ -221,10 +246,16 @@ class StatusPageBrowserTest {
                 addresses.get(1)));
         command.addAll(List.of(
                 "--cluster-name", CLUSTER, "--data-dir", folder.resolve("1").toString()));
+        command.addAll(List.of(options));
         Process process = new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         opened.push(() -> process.destroyForcibly().waitFor());
+        return process;
+    }
+
+    private Process startFirst(Class<?> program) throws Exception {
+        Process process = launchFirst(program);
         assertThat(process.inputReader()
                         .lines()
                         .filter(line -> line.contains("store ready"))
@@ -234,14 +265,16 @@ class StatusPageBrowserTest {
     }
 
     private Raft<?, ?, ?> join(int id) throws Exception {
-        Raft<?, ?, ?> member = Raft.builder(new InMemoryMapStateMachine(), MapCommand.CODEC, MapCommand.RESULT)
-                .clusterName(CLUSTER)
-                .raftAddress(addresses.get(id))
-                .dataDirectory(folder.resolve(String.valueOf(id)))
-                .join(addresses.get(1))
-                .start();
+        Raft<?, ?, ?> member = builder(id).join(addresses.get(1)).start();
         opened.push(member);
         return member;
+    }
+
+    private RaftBuilder<?, ?, ?> builder(int id) {
+        return Raft.builder(new InMemoryMapStateMachine(), MapCommand.CODEC, MapCommand.RESULT)
+                .clusterName(CLUSTER)
+                .raftAddress(addresses.get(id))
+                .dataDirectory(folder.resolve(String.valueOf(id)));
     }
 
     private void submitFromAnotherSite(String action) throws Exception {

@@ -405,7 +405,7 @@ class WebApiTest {
                 assertThat(send("GET", early, path).status()).isEqualTo(503);
                 assertThat(send("GET", early, path).text()).contains("still starting");
             }
-            assertThat(send("GET", early, "/").text()).contains("still starting", "--founders");
+            assertThat(send("GET", early, "/").text()).contains("still starting", "status page");
             assertThat(send("GET", early, "/metrics").status()).isEqualTo(503);
             assertThat(send("GET", early, "/health/ready").status()).isEqualTo(503);
             assertThat(send("GET", early, "/health/live").status()).isEqualTo(200);
