@@ -10,6 +10,7 @@ import java.util.Arrays;
  * kind of row. Numbers are encoded so that unsigned byte order matches numeric order.
  */
 public final class RowKeys {
+    public static final byte HEAD = 'H';
     public static final byte STATE = 's';
     public static final byte OWNED = 'r';
     public static final byte KEPT = 'k';
@@ -37,7 +38,7 @@ public final class RowKeys {
     private RowKeys() {}
 
     public static byte[] head() {
-        return all((byte) 'H');
+        return all(HEAD);
     }
 
     public static byte[] schemaHistory() {

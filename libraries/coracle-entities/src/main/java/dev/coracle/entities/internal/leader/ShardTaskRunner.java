@@ -254,6 +254,7 @@ public final class ShardTaskRunner {
             }
             return;
         }
+        scanners.forEach(TaskQueueScanner::beginBatch);
         List<TaskQueueScanner> open = new ArrayList<>(scanners);
         for (int round = 0; !open.isEmpty(); round++) {
             if (round == ShardBatchBuilder.MAX_ROUNDS || (round > 0 && turn.isOver())) {

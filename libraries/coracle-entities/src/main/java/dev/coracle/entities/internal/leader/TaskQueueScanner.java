@@ -5,8 +5,9 @@ import dev.coracle.entities.internal.format.ShardRowPage;
 import dev.coracle.entities.internal.format.StoredTask;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.services.TaskConcurrencyLimit;
+import java.util.ArrayDeque;
 import java.util.Arrays;
-import java.util.List;
+import java.util.Deque;
 
 /**
  * A leader's position in one queue of tasks, which is ordered by due time.
@@ -16,9 +17,14 @@ final class TaskQueueScanner {
     /** The longest backoff, plus a margin for clock skew. A task that is due even later was scheduled by a wrong clock. */
     private static final long MAX_WAIT_MILLIS = StoredTask.SUSPENSION_MILLIS + 60_000;
 
+    private static final int PAGE = 16;
+
     final String type;
     final TaskConcurrencyLimit.Requester requester;
     private final byte[] prefix;
+
+    /** The queue's entries from {@link #position} on, as far as they have been read for the current batch. */
+    private final Deque<ShardRowPage.Item> page = new ArrayDeque<>();
 
     /** The row key at which the next scan of the queue starts. No task with a lower key needs to be started. */
     private byte[] position;
@@ -40,16 +46,25 @@ final class TaskQueueScanner {
         return dueMillis;
     }
 
+    /** Drops the entries that were read for an earlier batch, since which the queue may have changed. */
+    void beginBatch() {
+        page.clear();
+    }
+
     /** Returns the key of the next task's row, or an empty array if no task is due. */
     byte[] firstDue(RowSource applied, long nowMillis) {
         if (!isDue(nowMillis)) {
             return new byte[0];
         }
-        List<ShardRowPage.Item> first = applied.list(position, RowKeys.end(prefix), false, 1, 1, (key, row) -> row)
-                .items();
-        position = first.isEmpty() ? RowKeys.end(prefix) : first.get(0).row();
-        dueMillis = first.isEmpty() ? Long.MAX_VALUE : RowKeys.numberAt(position, prefix.length);
-        return isDue(nowMillis) ? first.get(0).value() : new byte[0];
+        if (page.isEmpty()) {
+            page.addAll(
+                    applied.list(position, RowKeys.end(prefix), false, PAGE, ShardRowPage.FULL_BYTES, (key, row) -> row)
+                            .items());
+        }
+        ShardRowPage.Item first = page.peek();
+        position = first == null ? RowKeys.end(prefix) : first.row();
+        dueMillis = first == null ? Long.MAX_VALUE : RowKeys.numberAt(position, prefix.length);
+        return first != null && isDue(nowMillis) ? first.value() : new byte[0];
     }
 
     private boolean isDue(long nowMillis) {
@@ -57,7 +72,7 @@ final class TaskQueueScanner {
     }
 
     void skipFirst() {
-        position = RowKeys.after(position);
+        position = RowKeys.after(page.removeFirst().row());
     }
 
     /**

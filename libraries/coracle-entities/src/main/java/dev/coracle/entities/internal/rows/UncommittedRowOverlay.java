@@ -66,6 +66,13 @@ public final class UncommittedRowOverlay implements RowSource {
         bytes += bytesOf(write) - (replaced == null ? 0 : bytesOf(replaced));
     }
 
+    /** Forgets the change of a row, and returns whether there was one. */
+    boolean discard(byte[] key) {
+        Batch.Write removed = writes.remove(key);
+        bytes -= removed == null ? 0 : bytesOf(removed);
+        return removed != null;
+    }
+
     private static long bytesOf(Batch.Write write) {
         byte[] value = write.value();
         return (long) WRITE_OVERHEAD_BYTES + write.key().length + (value == null ? 0 : value.length);

@@ -5,6 +5,7 @@ import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.leader.CrossShardPoisonJobTracker;
 import dev.coracle.entities.internal.leader.ScanBudget;
+import dev.coracle.entities.internal.rows.InboxWriteBuffer;
 import dev.coracle.entities.internal.rows.RowStore;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.node.StorageException;
@@ -13,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Options;
@@ -21,6 +23,7 @@ import org.rocksdb.TablePropertiesCollectorFactory;
 
 /** An entity shard that stores its rows in RocksDB. */
 final class RocksDbShard extends RocksDbStateMachine<ShardRequest, ShardResponse> implements ShardStateMachine {
+    private final InboxWriteBuffer rows = new InboxWriteBuffer(new DiskRows());
     private final ShardState state;
     private final RocksRangeScanner scanner = new RocksRangeScanner();
 
@@ -28,7 +31,7 @@ final class RocksDbShard extends RocksDbStateMachine<ShardRequest, ShardResponse
     private byte @Nullable [] absentKey;
 
     RocksDbShard(EntitySchema<?> schema, String group, CrossShardPoisonJobTracker hostSuspects) {
-        state = new ShardState(schema, group, new DiskRows(), hostSuspects, ScanBudget.PROCESS);
+        state = new ShardState(schema, group, rows, hostSuspects, ScanBudget.PROCESS);
     }
 
     @Override
@@ -49,6 +52,7 @@ final class RocksDbShard extends RocksDbStateMachine<ShardRequest, ShardResponse
 
     @Override
     public synchronized void open(Path directory) throws IOException, StorageException {
+        rows.clear();
         scanner.knownEmpty.clear();
         absentKey = null;
         super.open(directory);
@@ -58,6 +62,18 @@ final class RocksDbShard extends RocksDbStateMachine<ShardRequest, ShardResponse
             close();
             throw e;
         }
+    }
+
+    @Override
+    public synchronized void checkpoint(Path target) throws IOException {
+        rows.flush();
+        super.checkpoint(target);
+    }
+
+    @Override
+    public Optional<PinnedState> digest() {
+        rows.flush();
+        return super.digest();
     }
 
     @Override

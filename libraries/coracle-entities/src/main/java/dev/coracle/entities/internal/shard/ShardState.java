@@ -144,14 +144,14 @@ public final class ShardState {
                 index);
         if (input instanceof Letter letter) {
             byte[] value = RowValueFormats.LETTER.encode(letter);
-            write(
-                    List.of(new Batch.Write(RowKeys.inbox(index), value)),
-                    new ShardMetadata(
-                            metadata.basis(),
-                            index,
-                            metadata.receivedBytes() + value.length,
-                            metadata.progress(),
-                            metadata.received() + 1));
+            ShardMetadata next = new ShardMetadata(
+                    metadata.basis(),
+                    index,
+                    metadata.receivedBytes() + value.length,
+                    metadata.progress(),
+                    metadata.received() + 1);
+            rows.addMessage(rowOf(next), new Batch.Write(RowKeys.inbox(index), value));
+            metadata = next;
         } else {
             accept((Batch) input, index, effects);
         }
@@ -201,9 +201,13 @@ public final class ShardState {
 
     private void write(List<Batch.Write> writes, ShardMetadata next) {
         List<Batch.Write> all = new ArrayList<>(writes.size() + 1);
-        all.add(new Batch.Write(RowKeys.head(), ShardMetadata.CODEC.encode(next)));
+        all.add(rowOf(next));
         all.addAll(writes);
         rows.write(all);
         metadata = next;
+    }
+
+    private static Batch.Write rowOf(ShardMetadata metadata) {
+        return new Batch.Write(RowKeys.head(), ShardMetadata.CODEC.encode(metadata));
     }
 }

@@ -6,6 +6,7 @@ import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.ShardCountersAndCursors;
 import dev.coracle.entities.internal.format.ShardFence;
 import dev.coracle.entities.internal.format.ShardMetadata;
+import dev.coracle.entities.internal.rows.RecentRowCache;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.rows.UncommittedRowOverlay;
 import java.util.ArrayList;
@@ -52,7 +53,7 @@ public final class UncommittedBatchState {
         mark = before.mark();
         fence = metadata.fence();
         suspicions = new ArrayList<>(before.suspicions());
-        rows = new UncommittedRowOverlay(applied);
+        rows = new UncommittedRowOverlay(new RecentRowCache(applied));
         timerIndex = new DueTimeIndex(RowKeys.TIMERS, before.timers(), rows, nowMillis);
         retryIndex = new DueTimeIndex(RowKeys.RETRIES, before.retries(), rows, nowMillis);
         pausedIndex = new DueTimeIndex(
