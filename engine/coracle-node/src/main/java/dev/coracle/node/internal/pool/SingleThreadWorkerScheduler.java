@@ -27,13 +27,13 @@ public final class SingleThreadWorkerScheduler extends WorkerScheduler implement
      * The minimum time from the start of a busy scheduling round to the start of the next round. During the pause more
      * workers become ready, and can then share one disk sync.
      */
-    static final long PACE_NANOS = 1_500_000;
+    static final long PACE_NANOS = 500_000;
 
     /**
      * The time that each worker in a scheduling round adds to the minimum interval before the next round. The interval
      * is capped at {@link #MAX_PACE_NANOS}.
      */
-    private static final long AGENT_PACE_NANOS = 100_000;
+    private static final long AGENT_PACE_NANOS = 25_000;
 
     private static final long MAX_PACE_NANOS = 5_000_000;
 

@@ -476,10 +476,10 @@ class WorkerSchedulerTest {
         rounds.onWork(() -> events.add("woken"));
         Probe probe = probes.get(0);
         probe.wake.run();
-        rounds.doWork(MILLI);
+        rounds.doWork(SingleThreadWorkerScheduler.PACE_NANOS - 1);
         assertThat(probe.calls).hasValue(1);
         assertThat(events).isEmpty();
-        assertThat(rounds.restNanos(MILLI)).isEqualTo(SingleThreadWorkerScheduler.PACE_NANOS - MILLI);
+        assertThat(rounds.restNanos(SingleThreadWorkerScheduler.PACE_NANOS - 1)).isOne();
 
         rounds.doWork(SingleThreadWorkerScheduler.PACE_NANOS);
         probe.wake.run();
