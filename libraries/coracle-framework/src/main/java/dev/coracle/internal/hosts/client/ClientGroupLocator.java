@@ -38,6 +38,7 @@ public final class ClientGroupLocator extends GroupLeaderHostLocator implements 
 
     private volatile @Nullable Place place;
     private volatile int shards;
+    private volatile boolean isNew = true;
 
     /**
      * The first location that was found for the group in the current cluster. The group ID in this location is used to
@@ -65,6 +66,11 @@ public final class ClientGroupLocator extends GroupLeaderHostLocator implements 
     @Override
     public String name() {
         return expected.name();
+    }
+
+    @Override
+    public boolean isNew() {
+        return isNew;
     }
 
     boolean isDeleted() {
@@ -154,6 +160,7 @@ public final class ClientGroupLocator extends GroupLeaderHostLocator implements 
 
     @Override
     public GroupLocationResolver.Lookup beginLookup() {
+        isNew = false;
         // Note which requests are already waiting. If the lookup fails, fail only those requests, because a new lookup
         // may succeed for a request that arrives later.
         List<RetryingRequest<?>> waiting = parked.list();

@@ -31,7 +31,7 @@ import java.util.stream.Stream;
  * groups: it searches for any responsive host, and asks that host. Thread-safe.
  */
 public final class GroupLocationResolver {
-    /** The minimum time between two lookups, however many requests are waiting. */
+    /** The minimum time between two lookups, unless the second includes a group that has never been looked up. */
     private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /**
@@ -45,6 +45,9 @@ public final class GroupLocationResolver {
     /** A group whose location is to be looked up. */
     interface Client {
         String name();
+
+        /** Returns whether {@link #beginLookup} has never been called. */
+        boolean isNew();
 
         /** Returns the callback for the lookup that is about to start. Called on the worker thread. */
         Lookup beginLookup();
@@ -82,6 +85,7 @@ public final class GroupLocationResolver {
     // The following fields are accessed only by the worker thread.
 
     private long nextLookupNanos;
+    private boolean isRunning;
 
     /**
      * The addresses of the hosts whose response to a lookup was incomplete, most recent last. These hosts are asked
@@ -101,26 +105,27 @@ public final class GroupLocationResolver {
 
     /** Includes a group in the next lookup. */
     void request(Client group) {
-        boolean first;
+        boolean isUrgent;
         synchronized (wanted) {
             if (!started) {
                 // Also poll periodically, in case an OutOfMemoryError loses a scheduled lookup.
                 worker.repeat(this::lookUpIfDue, MonitoredPeer.TICK_NANOS);
                 started = true;
             }
-            first = wanted.isEmpty();
-            wanted.add(group);
+            isUrgent = wanted.add(group) && (wanted.size() == 1 || group.isNew());
         }
-        if (first) {
+        if (isUrgent) {
             worker.execute(this::lookUpIfDue);
         }
     }
 
     private void lookUpIfDue() {
-        List<Client> groups = clock.nanoTime() - nextLookupNanos < 0 ? List.of() : takeWanted();
+        boolean isDue = clock.nanoTime() - nextLookupNanos >= 0 || (!isRunning && wantsNewGroup());
+        List<Client> groups = isDue ? takeWanted() : List.of();
         if (groups.isEmpty()) {
             return;
         }
+        isRunning = true;
         nextLookupNanos = clock.nanoTime() + LOST_LOOKUP_NANOS;
         List<String> names = groups.stream().map(Client::name).toList();
         List<Lookup> lookups = groups.stream().map(Client::beginLookup).toList();
@@ -129,14 +134,22 @@ public final class GroupLocationResolver {
                 .thenCompose(host -> ask(host, names, lookups))
                 .whenCompleteAsync(
                         (done, error) -> {
+                            isRunning = false;
                             nextLookupNanos = clock.nanoTime() + INTERVAL_NANOS;
                             worker.schedule(this::lookUpIfDue, INTERVAL_NANOS);
                             if (error != null) {
                                 Failure failure = failureOf(RpcClientUtils.cause(error));
                                 lookups.forEach(lookup -> lookup.failed(failure));
                             }
+                            lookUpIfDue();
                         },
                         worker::execute);
+    }
+
+    private boolean wantsNewGroup() {
+        synchronized (wanted) {
+            return wanted.stream().anyMatch(Client::isNew);
+        }
     }
 
     private List<Client> takeWanted() {
