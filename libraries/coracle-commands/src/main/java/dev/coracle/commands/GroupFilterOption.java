@@ -12,7 +12,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Option;
 
@@ -70,6 +72,16 @@ final class GroupFilterOption {
      * @param host the host's ID, or 0 for any host
      */
     int forEach(ClusterConnectionOptions cluster, long host, PrintWriter out, Action action) throws IOException {
+        return forAll(cluster, host, out, (hosts, chosen) -> group -> action.run(hosts, group));
+    }
+
+    /** Like {@link #forEach}, with an action that {@code factory} creates from the list of selected groups. */
+    int forAll(
+            ClusterConnectionOptions cluster,
+            long host,
+            PrintWriter out,
+            BiFunction<HostClient, List<String>, Predicate<String>> factory)
+            throws IOException {
         try (HostClient hosts = cluster.openHosts()) {
             List<PlacementStatus.Group> groups =
                     groups(hosts, doubt -> out.println(TerminalText.escape("warning: " + doubt)));
@@ -81,10 +93,11 @@ final class GroupFilterOption {
                             && !group.hosts().contains(host)
                             && !names.contains(group.name()))
                     .forEach(group -> chosen.remove(group.name()));
+            Predicate<String> action = factory.apply(hosts, chosen);
             boolean well = true;
             for (String group : chosen) {
                 try {
-                    well &= action.run(hosts, group);
+                    well &= action.test(group);
                 } catch (CommandFailedException e) {
                     out.println(TerminalText.escape(group + ": " + e.getMessage()));
                     well = false;

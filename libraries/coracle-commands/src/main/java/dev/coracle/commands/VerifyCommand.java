@@ -37,12 +37,16 @@ final class VerifyCommand extends MembershipCommands.Operation {
             throw new IllegalArgumentException("--timeout: " + timeout.toMillis() + "ms must be at least 1s");
         }
         if (groups.appliesTo(client)) {
-            return groups.forEach(cluster, out, (hosts, group) -> {
-                Verification result = ClusterConnectionOptions.await(hosts.verify(group, timeout));
-                // Print the digests only for groups with a problem. Otherwise, the output for hundreds of consistent
-                // groups would hide the one group whose replicas differ.
-                boolean brief = result.problems().isEmpty();
-                return report(result, brief, line -> out.println(group + ": " + TerminalText.escape(line)));
+            return groups.forAll(cluster, 0, out, (hosts, chosen) -> {
+                GroupVerifications verifications = new GroupVerifications(hosts, chosen, timeout);
+                return group -> {
+                    Verification result = verifications.await(group);
+                    // Print the digests only for groups with a problem. Otherwise, the output for hundreds of
+                    // consistent
+                    // groups would hide the one group whose replicas differ.
+                    boolean brief = result.problems().isEmpty();
+                    return report(result, brief, line -> out.println(group + ": " + TerminalText.escape(line)));
+                };
             });
         }
         return report(ClusterConnectionOptions.await(client.verify(timeout)), false, out::println) ? 0 : 1;
