@@ -13,6 +13,7 @@ import dev.coracle.internal.command.SessionSequenceWindow;
 import dev.coracle.internal.extension.DecidingStateMachine;
 import dev.coracle.internal.records.ClientSchema;
 import dev.coracle.internal.records.SchemaChanges;
+import dev.coracle.internal.request.InlineDecoding;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RequestTraceFactory;
 import dev.coracle.internal.rpc.ClusterIdentity;
@@ -334,6 +335,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
     private RaftClient(Builder<C, R> builder, World world, ClientRouting routing) {
         Caller caller =
                 routing.openCaller(kind -> world.networks().caller(builder.credentials, kind), builder.kind.toString());
+        caller.completeInline(InlineDecoding.maxBytes(builder.results));
         World.Worker worker = world.threads().worker("coracle-client");
         ClientRequestRouteProvider origin = new ClientRequestRouteProvider(
                 new ClientRequestRouteProvider.Options(

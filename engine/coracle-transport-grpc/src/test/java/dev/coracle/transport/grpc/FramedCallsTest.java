@@ -153,8 +153,8 @@ class FramedCallsTest {
             }
 
             @Override
-            public boolean neverBlocks(int kind) {
-                return kind == ECHO;
+            public int maxInlineBytes(int kind) {
+                return kind == ECHO ? 100 : 0;
             }
         };
         GrpcTransport node = GrpcTransport.bind(GrpcTransportTest.config(2, "127.0.0.1:0", new MemorySnapshotStore())
@@ -163,13 +163,16 @@ class FramedCallsTest {
         opened.add(node);
         String address = node.boundAddress();
         GrpcClient client = client(address);
-        client.completeBundlesInline();
+        client.completeBundlesInline(100);
         String expected = inBundles ? "coracle-net" : "coracle-call";
 
         assertThat(call(client, address, ECHO, new byte[0], LONG).get())
                 .asString()
                 .startsWith(expected);
         assertThat(call(client, address, BLOCK, new byte[0], LONG).get())
+                .asString()
+                .startsWith("coracle-call");
+        assertThat(call(client, address, ECHO, new byte[100], LONG).get())
                 .asString()
                 .startsWith("coracle-call");
         BlockingQueue<String> completers = new LinkedBlockingQueue<>();

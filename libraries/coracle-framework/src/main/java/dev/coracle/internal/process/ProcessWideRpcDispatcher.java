@@ -10,6 +10,7 @@ import dev.coracle.internal.identity.MemberConnectionAdmission;
 import dev.coracle.internal.member.GroupRpcDispatcher;
 import dev.coracle.internal.membership.JoiningNodeInfo;
 import dev.coracle.internal.membership.ReachabilityProbe;
+import dev.coracle.internal.request.InlineDecoding;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RemoteMemberIdentity;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -60,6 +61,16 @@ final class ProcessWideRpcDispatcher implements CallHandler {
     @Override
     public boolean isEssential(int kind) {
         return CallKind.of(kind).isEssential();
+    }
+
+    @Override
+    public int maxInlineBytes(int kind) {
+        CallKind call = CallKind.of(kind);
+        if (call.isCommand() && !settings.hasCommandCheck()) {
+            return InlineDecoding.maxBytes(settings.commands);
+        }
+        // A query is decoded on the apply thread.
+        return call.isQuery() ? InlineDecoding.MAX_BYTES : 0;
     }
 
     @Override

@@ -48,6 +48,12 @@ public interface Caller extends AutoCloseable {
     }
 
     /**
+     * Allows the responses to {@link #callInBundle} to complete on a network thread, if their frame has at most the given
+     * size. The default implementation does nothing.
+     */
+    default void completeInline(int maxBytes) {}
+
+    /**
      * Returns a client for the gRPC service of raftify, a Rust Raft framework, at the given address. Clusters that use
      * the raft-rs wire protocol need this service. Simulated networks do not support it.
      *

@@ -91,7 +91,7 @@ public final class GrpcNetworkFactory implements World.Networks {
         if (host) {
             // Let the transport complete the futures of calls on its own network thread. This does not block that
             // thread, because each group decodes the responses on its own worker thread.
-            transport.client().completeBundlesInline();
+            transport.client().completeBundlesInline(Integer.MAX_VALUE);
         }
         return new GrpcNetwork(transport, binding.clusterId(), host);
     }
@@ -109,7 +109,7 @@ public final class GrpcNetworkFactory implements World.Networks {
                 credentials == null ? InsecureChannelCredentials.create() : credentials,
                 maxCalls(clusterKind));
         if (clusterKind.equals(ApplicationKindCompatibility.HOST)) {
-            client.completeBundlesInline();
+            client.completeBundlesInline(Integer.MAX_VALUE);
         }
         return new GrpcCaller(client);
     }
@@ -212,6 +212,11 @@ public final class GrpcNetworkFactory implements World.Networks {
     }
 
     private record GrpcCaller(GrpcClient client) implements Caller {
+        @Override
+        public void completeInline(int maxBytes) {
+            client.completeBundlesInline(maxBytes);
+        }
+
         @Override
         public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
             return client.call(address, kind, request, timeout);

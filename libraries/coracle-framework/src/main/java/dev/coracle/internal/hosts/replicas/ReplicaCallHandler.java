@@ -47,9 +47,9 @@ public final class ReplicaCallHandler implements CallHandler {
     }
 
     @Override
-    public boolean neverBlocks(int kind) {
+    public int maxInlineBytes(int kind) {
         CallKind call = CallKind.of(kind);
-        return call.isCommand() || call.isQuery() || call == CallKind.CALL_MACHINE;
+        return call.isCommand() || call.isQuery() || call == CallKind.CALL_MACHINE ? Integer.MAX_VALUE : 0;
     }
 
     @Override

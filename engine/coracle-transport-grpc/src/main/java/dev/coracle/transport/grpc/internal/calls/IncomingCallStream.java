@@ -143,7 +143,7 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> implem
                 long firstNumber = parts.get(0).number();
                 List<CallRequest> bundle = parts.get(0).bundle();
                 dispatch(
-                        service.neverBlocks(bundle) ? null : threads.handlers,
+                        service.handlesInline(bundle, frame.length) ? null : threads.handlers,
                         bundle.size(),
                         afterRelease(frame.length, () -> dispatchBundle(firstNumber, bundle)));
             } else {

@@ -217,7 +217,7 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
             calls.flush();
             return;
         }
-        boolean inline = threads.completesBundlesInline && calls.answersBundles(replies);
+        boolean inline = frame.length <= threads.maxInlineResponseBytes && calls.answersBundles(replies);
         threads.handle(
                 inline ? null : threads.replies,
                 replies.size(),

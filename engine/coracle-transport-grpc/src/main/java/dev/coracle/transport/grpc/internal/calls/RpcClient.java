@@ -206,8 +206,8 @@ public final class RpcClient implements OutgoingCallStream.Owner {
         return null;
     }
 
-    public void completeBundlesInline() {
-        threads.completesBundlesInline = true;
+    public void completeBundlesInline(int maxBytes) {
+        threads.maxInlineResponseBytes = maxBytes;
     }
 
     /** Cancels all call streams and their pending requests, and opens no new ones. */

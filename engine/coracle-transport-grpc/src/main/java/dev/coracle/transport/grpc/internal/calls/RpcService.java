@@ -35,11 +35,11 @@ public final class RpcService implements RequestDispatcher.Handler {
         handlerFor(request, connection).handle(request.payload().array(), connection, reply);
     }
 
-    /** Checks whether all of the requests can be handled without blocking; see {@link CallHandler#neverBlocks}. */
-    boolean neverBlocks(List<CallRequest> requests) {
+    /** Checks whether a bundle may be handled on the event loop; see {@link CallHandler#maxInlineBytes}. */
+    boolean handlesInline(List<CallRequest> requests, int bytes) {
         for (CallRequest request : requests) {
             LocalGroupRegistration group = groups.ofCluster(request.clusterId());
-            if (group == null || !group.callHandler.neverBlocks(request.kind())) {
+            if (group == null || bytes > group.callHandler.maxInlineBytes(request.kind())) {
                 return false;
             }
         }

@@ -79,11 +79,10 @@ public interface CallHandler {
     }
 
     /**
-     * Returns true if {@link #handle} never blocks for requests of the given kind. Batched requests of that kind are
-     * then admitted and handled on the thread that reads the socket, which saves a thread handoff. The default is
-     * false.
+     * Returns the size of the largest bundle whose requests of the given kind are handled on the thread that reads the
+     * socket, which saves a thread handoff. It must be 0, the default, if {@link #handle} may block for that kind.
      */
-    default boolean neverBlocks(int kind) {
-        return false;
+    default int maxInlineBytes(int kind) {
+        return 0;
     }
 }

@@ -46,10 +46,10 @@ public final class NetworkThreads {
     public final ThreadPoolExecutor control = DaemonThreadFactory.pool("coracle-call-control", CONTROL_THREADS);
 
     /**
-     * Whether the futures of batched requests are completed directly on the network event loops, rather than on the
+     * The size of the largest frame whose responses to bundles are completed on the event loop, rather than on the
      * {@code replies} pool.
      */
-    public volatile boolean completesBundlesInline;
+    public volatile int maxInlineResponseBytes;
 
     private final List<ThreadPoolExecutor> pools;
 
