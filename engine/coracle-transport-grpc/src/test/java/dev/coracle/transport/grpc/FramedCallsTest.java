@@ -18,6 +18,8 @@ import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
 import io.grpc.InsecureChannelCredentials;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -415,6 +417,29 @@ class FramedCallsTest {
                     .isEqualTo(bytes("x"));
         }
         assertThat(line.unframed).hasValue(1);
+    }
+
+    @Test
+    void requestsToANodeThatDoesNotGreetAreNotSent() throws Exception {
+        GrpcClient client = GrpcClient.open(GrpcTransportTest.CLUSTER, InsecureChannelCredentials.create());
+        opened.add(client);
+        try (ServerSocket port = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+            String address = "127.0.0.1:" + port.getLocalPort();
+            CompletableFuture<byte[]> patient = call(client, address, ECHO, bytes("x"), LONG);
+            try (Socket node = port.accept()) {
+                assertFails(
+                                call(client, address, ECHO, bytes("x"), Duration.ofMillis(20)),
+                                CallException.Kind.DEADLINE,
+                                "no answer in time")
+                        .matches(failure -> !failure.mayHaveArrived());
+
+                byte[] emptyFrame = new byte[5];
+                node.getOutputStream().write(emptyFrame);
+
+                assertFails(patient, CallException.Kind.UNREACHABLE, "another protocol")
+                        .matches(failure -> !failure.mayHaveArrived());
+            }
+        }
     }
 
     @Test

@@ -155,11 +155,6 @@ public final class OutgoingCalls {
         };
     }
 
-    /** Returns an upper bound for a request's encoded size. */
-    public static int maxBytes(CallRequest request) {
-        return OutgoingRequest.maxBytes(request);
-    }
-
     /** Records that the remote node accepts bundles of up to {@code maxFrameBytes}. */
     public synchronized void allowBundles(long maxFrameBytes) {
         maxBundleBytes = (int) Math.max(CallPart.FRAME_BYTES, Math.min(maxFrameBytes, MAX_BUNDLE_BYTES));

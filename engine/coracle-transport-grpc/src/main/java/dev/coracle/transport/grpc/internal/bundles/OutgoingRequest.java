@@ -35,7 +35,7 @@ final class OutgoingRequest extends CompletableFuture<byte[]> {
      */
     final long framesBefore;
 
-    /** An upper bound for the request's encoded size. */
+    /** An upper bound for the request's encoded size, whether it is sent alone or in a batch. */
     final int maxBytes;
 
     /**
@@ -71,12 +71,7 @@ final class OutgoingRequest extends CompletableFuture<byte[]> {
         this.framesBefore = framesBefore;
         this.onEnd = onEnd;
         clusterId = request.clusterId();
-        maxBytes = maxBytes(request);
-    }
-
-    /** Returns an upper bound on a request's encoded size, whether the request is sent alone or in a batch. */
-    static int maxBytes(CallRequest request) {
-        return 2 * CallPart.OVERHEAD_BYTES
+        maxBytes = 2 * CallPart.OVERHEAD_BYTES
                 + 3 * request.clusterKind().length()
                 + request.payload().array().length;
     }

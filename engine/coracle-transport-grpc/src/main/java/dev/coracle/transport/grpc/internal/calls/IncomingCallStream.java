@@ -172,8 +172,7 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> implem
             throw new CodecException("CallParts.part", 0, "the first frame must state the caller's frame limit");
         }
         callerFrameLimit = parts.get(0).number();
-        call.sendMessage(LazilySerializedPayload.of(
-                CallPart.CODEC, parts.get(0).isBundle() ? List.of(CallPart.greeting(maxFrameBytes)) : List.of()));
+        call.sendMessage(LazilySerializedPayload.of(CallPart.CODEC, List.of(CallPart.greeting(maxFrameBytes))));
         call.request(1);
     }
 

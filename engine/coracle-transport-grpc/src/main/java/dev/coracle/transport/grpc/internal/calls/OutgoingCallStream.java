@@ -211,10 +211,7 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
             return;
         }
         if (!greeted) {
-            calls.allowBundles(replies.isEmpty() ? 0 : replies.get(0).number());
-            greeted = true;
-            owner.onOpened(address, call.remoteAddress());
-            calls.flush();
+            onGreeting(replies);
             return;
         }
         boolean inline = frame.length <= threads.maxInlineResponseBytes && calls.answersBundles(replies);
@@ -223,6 +220,17 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
                 replies.size(),
                 calls.receive(replies),
                 inline ? calls::flush : calls::resume);
+    }
+
+    private void onGreeting(List<CallPart> parts) {
+        if (parts.size() != 1 || !parts.get(0).isBundle()) {
+            end("it speaks another protocol, or runs a release that is too old");
+            return;
+        }
+        calls.allowBundles(parts.get(0).number());
+        greeted = true;
+        owner.onOpened(address, call.remoteAddress());
+        calls.flush();
     }
 
     @Override

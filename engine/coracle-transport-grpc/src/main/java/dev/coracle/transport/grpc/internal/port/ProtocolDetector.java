@@ -177,7 +177,9 @@ public final class ProtocolDetector {
         if (tls != null) {
             return "it does not use TLS, which this port requires";
         }
-        return matchesPrefix(in, TLS) ? "it uses TLS, but this port does not" : "it does not speak gRPC";
+        return matchesPrefix(in, TLS)
+                ? "it uses TLS, but this port does not"
+                : "it speaks neither Coracle's protocol nor gRPC";
     }
 
     private static boolean matchesPrefix(ByteBuf in, byte[] prefix) {

@@ -15,10 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One request or response in a frame that may contain several.
  *
- * <p>A connection starts with a greeting from the caller: a part without a payload, whose {@code number} is the
- * caller's maximum frame size. If the greeting's code is {@link #BUNDLE}, the node responds with its own greeting, and
- * the caller may then send bundles (batches of requests). Otherwise, or if the node runs an older release, the node
- * responds with an empty frame.
+ * <p>A connection starts with the caller's {@link #greeting}, to which the node responds with its own.
  *
  * @param number the ID that matches a response to its request
  * @param code in a response, the gRPC status code or {@link #WAITING}; in a request, 0 or {@link #BUNDLE}
