@@ -83,6 +83,9 @@ record BulkJobBenchmark(BenchmarkProcessManager trials, int count) {
      */
     void run(int turns, @Nullable Path postgres, PrintWriter out)
             throws IOException, InterruptedException, BenchmarkFailedException {
+        out.println(
+                format("Jobs on %,d entities. Each turn starts new hosts in this process, without a warm-up.", count));
+        out.flush();
         double[][] entities = new double[Job.values().length][turns];
         double[][] peer = new double[Job.values().length][turns];
         for (int turn = 0; turn < turns; turn++) {
