@@ -8,8 +8,10 @@ import dev.coracle.transport.grpc.RaftServiceClient;
 import dev.coracle.transport.grpc.internal.endpoint.GrpcTransport;
 import dev.coracle.transport.grpc.internal.endpoint.GrpcTransportConfig;
 import dev.coracle.transport.grpc.internal.spi.CallHandler;
+import dev.coracle.transport.grpc.internal.tls.SupportedCredentials;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
+import io.grpc.ServerCredentials;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -94,6 +96,12 @@ public final class GrpcNetworkFactory implements World.Networks {
             transport.client().completeBundlesInline(Integer.MAX_VALUE);
         }
         return new GrpcNetwork(transport, binding.clusterId(), host);
+    }
+
+    /** Throws an {@link IllegalArgumentException} if the transport cannot use credentials of these types. */
+    public static void requireSupported(ServerCredentials server, ChannelCredentials channel) {
+        SupportedCredentials.tlsOf(server);
+        SupportedCredentials.tlsOf(channel);
     }
 
     @Override
