@@ -3,39 +3,84 @@ package dev.coracle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.testsupport.Await;
+import java.io.InputStream;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
 
-/** An application's codecs and command checks might block, so they must not run on network threads. */
+/** An application's code might block, so it must not run on network threads. */
 class InlineDecodingTest {
-    private final Set<String> threads = ConcurrentHashMap.newKeySet();
+    private static final Set<String> THREADS = ConcurrentHashMap.newKeySet();
 
-    private byte[] recordThread(byte[] value) {
-        threads.add(Thread.currentThread().getName());
+    record Validated(int value) {
+        Validated {
+            recordThread(value);
+        }
+    }
+
+    private static final class Echo<T> implements StateMachine<T, T> {
+        @Override
+        public T apply(T command) {
+            return command;
+        }
+
+        @Override
+        public PinnedState snapshot() {
+            return out -> {};
+        }
+
+        @Override
+        public void restore(InputStream in) {}
+    }
+
+    private static <T> T recordThread(T value) {
+        THREADS.add(Thread.currentThread().getName());
         return value;
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void applicationCodeStaysOffTheNetworkThreads(boolean ownCodec) throws Exception {
-        Codec<byte[]> codec = ownCodec ? Codec.of(value -> value, this::recordThread) : Codec.bytes();
-        var builder = Raft.builder(new DirectMemoryTest.Echo(), codec, codec)
+    @Test
+    void codec() throws Exception {
+        assertOffNetworkThreads(
+                Codec.<byte[]>of(value -> value, InlineDecodingTest::recordThread), new byte[1], builder -> {});
+    }
+
+    @Test
+    void recordConstructor() throws Exception {
+        assertOffNetworkThreads(Codec.records(Validated.class), new Validated(1), builder -> {});
+    }
+
+    @Test
+    void commandCheck() throws Exception {
+        assertOffNetworkThreads(Codec.int64(), 1L, builder -> builder.commandCheck(InlineDecodingTest::recordThread));
+    }
+
+    @Test
+    void commandVersion() throws Exception {
+        assertOffNetworkThreads(Codec.int64(), 1L, builder -> builder.commandVersion(command -> recordThread(0)));
+    }
+
+    @Test
+    void addsNoEffects() throws Exception {
+        assertOffNetworkThreads(Codec.int64(), 1L, builder -> builder.addsNoEffects(command -> recordThread(false)));
+    }
+
+    private static <T> void assertOffNetworkThreads(Codec<T> codec, T command, Consumer<RaftBuilder<T, T, ?>> settings)
+            throws Exception {
+        THREADS.clear();
+        var builder = Raft.builder(new Echo<T>(), codec, codec)
                 .raftAddress("127.0.0.1:0")
                 .inMemory();
-        if (!ownCodec) {
-            builder.commandCheck(this::recordThread);
-        }
+        settings.accept(builder);
         try (var member = builder.start();
                 var client = RaftClient.builder(codec, codec)
                         .addresses(member.raftAddress())
                         .requestTimeout(Await.TIMEOUT)
                         .open()) {
             for (int i = 0; i < 3; i++) {
-                assertThat(client.propose(new byte[1]).get()).hasSize(1);
+                assertThat(client.propose(command).get()).isEqualTo(command);
             }
         }
-        assertThat(threads).isNotEmpty().noneMatch(name -> name.startsWith("coracle-net"));
+        assertThat(THREADS).isNotEmpty().noneMatch(name -> name.startsWith("coracle-net"));
     }
 }

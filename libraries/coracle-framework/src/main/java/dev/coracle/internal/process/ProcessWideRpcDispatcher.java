@@ -66,7 +66,7 @@ final class ProcessWideRpcDispatcher implements CallHandler {
     @Override
     public int maxInlineBytes(int kind) {
         CallKind call = CallKind.of(kind);
-        if (call.isCommand() && !settings.hasCommandCheck()) {
+        if (call.isCommand() && !settings.inspectsCommands) {
             return InlineDecoding.maxBytes(settings.commands);
         }
         // A query is decoded on the apply thread.
