@@ -49,6 +49,11 @@ public final class Sql {
 
     /** One SQL statement, with a value for each {@code ?}. A {@code SELECT} is sent as a query. */
     public record Statement(String text, List<Value> values) implements Request {
+        /** Rejects nulls, which would stop every member when the statement is applied. */
+        public Statement {
+            values = List.copyOf(values);
+        }
+
         PreparedStatement prepare(Connection connection) throws SQLException {
             PreparedStatement prepared = connection.prepareStatement(text);
             if (prepared.getParameterMetaData().getParameterCount() != values.size()) {

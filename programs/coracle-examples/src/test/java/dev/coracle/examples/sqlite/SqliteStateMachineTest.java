@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -181,6 +182,12 @@ class SqliteStateMachineTest {
     void tablesWhoseErrorsWouldStopAllMembersAreRefused(String text) {
         assertThatThrownBy(() -> execute(text)).hasMessageContaining("must not contain");
         execute("CREATE TABLE u(x, twice AS (2 * x) VIRTUAL)");
+    }
+
+    @Test
+    void aNullValueCannotBecomeACommand() {
+        assertThatThrownBy(() -> new Sql.Statement("DELETE FROM t WHERE id = ?", Collections.singletonList(null)))
+                .isInstanceOf(NullPointerException.class);
     }
 
     @ParameterizedTest
