@@ -42,8 +42,7 @@ final class VerifyCommand extends MembershipCommands.Operation {
                 return group -> {
                     Verification result = verifications.await(group);
                     // Print the digests only for groups with a problem. Otherwise, the output for hundreds of
-                    // consistent
-                    // groups would hide the one group whose replicas differ.
+                    // consistent groups would hide the one group whose replicas differ.
                     boolean brief = result.problems().isEmpty();
                     return report(result, brief, line -> out.println(group + ": " + TerminalText.escape(line)));
                 };
