@@ -236,8 +236,8 @@ class TlsConnectionsTest {
         write(authorities, "other");
         own.refresh();
 
-        // An empty frame as the greeting, after which the request is sent.
-        socket.getOutputStream().write(new byte[5]);
+        // A frame with a greeting, after which the request is sent.
+        socket.getOutputStream().write(new byte[] {0, 0, 0, 0, 6, 10, 4, 8, 127, 16, 1});
         socket.getInputStream().transferTo(OutputStream.nullOutputStream());
         assertThatThrownBy(request::join).hasMessageContaining("signed by CN=authority");
     }

@@ -122,8 +122,9 @@ public class EntityBugsTest {
                     "a replica keeps its rows on the heap too",
                     Promise.BOUNDED_HEAP,
                     "shard/ShardState",
-                    "metadata = next;",
-                    "metadata = next; kept.addAll(writes); } private final List<Object> kept = new ArrayList<>(); {"),
+                    "private void write(List<Batch.Write> writes, ShardMetadata next) {",
+                    "private final List<Object> kept = new ArrayList<>();"
+                            + " private void write(List<Batch.Write> writes, ShardMetadata next) { kept.addAll(writes);"),
             bug(
                     "a command that throws starts its task",
                     Promise.TASK_COMMIT,

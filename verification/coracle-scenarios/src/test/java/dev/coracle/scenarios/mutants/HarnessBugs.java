@@ -235,7 +235,7 @@ final class HarnessBugs {
                     "a command of a session is applied each time that it comes",
                     ONCE,
                     "internal/state/ClientSessionTable.java",
-                    "if (answer != null) {",
+                    "if (answer != null && answer.sequence == sequence) {",
                     "if (answer != null && answer.size < -1) {"),
             new Mutant(
                     "a node with an emptied directory asks nobody whether its id is new",
