@@ -161,9 +161,10 @@ public final class MemberStatusProvider {
         return usage.get();
     }
 
-    /** Returns whether the member lost its leader so recently that an ordinary leadership transfer may explain it. */
+    /** Returns whether the member has no established leader, but its leader has just changed, as in an ordinary leadership transfer. */
     public boolean isBetweenLeaders(RaftStatus status) {
-        return status.leader() == RawNode.NONE
+        return (status.leader() == RawNode.NONE
+                        || WarningClassifier.hearsNoLeader(status.activity().unreadyReason()))
                 && status.activity().leaderChanges() > 0
                 && timing.nanoTime() - counters.leaderSinceNanos() < timing.electionNanos() / 2;
     }
