@@ -145,9 +145,12 @@ public final class GrpcClient implements AutoCloseable {
      * Makes the futures of batched requests ({@link #callInBundle}) complete on the thread that reads the socket, which
      * saves a thread handoff. Their callbacks must then never block. The setting applies to all clients of the same
      * transport.
-     *
-     * @param maxBytes the size of the largest frame of responses that is completed on that thread
      */
+    public void completeBundlesInline() {
+        completeBundlesInline(Integer.MAX_VALUE);
+    }
+
+    /** Works like {@link #completeBundlesInline()}, but only for frames of responses up to the given size. */
     public void completeBundlesInline(int maxBytes) {
         calls.completeBundlesInline(maxBytes);
     }

@@ -93,7 +93,7 @@ public final class GrpcNetworkFactory implements World.Networks {
         if (host) {
             // Let the transport complete the futures of calls on its own network thread. This does not block that
             // thread, because each group decodes the responses on its own worker thread.
-            transport.client().completeBundlesInline(Integer.MAX_VALUE);
+            transport.client().completeBundlesInline();
         }
         return new GrpcNetwork(transport, binding.clusterId(), host);
     }
@@ -117,7 +117,7 @@ public final class GrpcNetworkFactory implements World.Networks {
                 credentials == null ? InsecureChannelCredentials.create() : credentials,
                 maxCalls(clusterKind));
         if (clusterKind.equals(ApplicationKindCompatibility.HOST)) {
-            client.completeBundlesInline(Integer.MAX_VALUE);
+            client.completeBundlesInline();
         }
         return new GrpcCaller(client);
     }
