@@ -72,10 +72,11 @@ public record CallPart(
 
     /**
      * Creates the first message that each side sends on a connection. It announces the side's maximum frame size and
-     * its support for bundles (batches of requests).
+     * its support for bundles (batches of requests). Its text is a line break, so that an HTTP server at a mistaken address
+     * responds instead of waiting for the end of a request line.
      */
     public static CallPart greeting(int maxFrameBytes) {
-        return bundle(maxFrameBytes, List.of());
+        return new CallPart(maxFrameBytes, BUNDLE, false, "\r\n\r\n", NO_BYTES, List.of(), NO_RELEASE);
     }
 
     public static CallPart waiting(long number) {
