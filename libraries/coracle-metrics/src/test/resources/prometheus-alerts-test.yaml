@@ -1,5 +1,5 @@
 # Unit tests for `promtool test rules`. Each check lists all alerts that fire.
-rule_files: [../../../../deploy/prometheus-alerts.yaml]
+rule_files: [../../../../../deploy/prometheus-alerts.yaml]
 evaluation_interval: 1m
 
 tests:

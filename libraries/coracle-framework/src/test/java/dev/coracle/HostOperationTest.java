@@ -433,9 +433,14 @@ class HostOperationTest {
                     }
                 });
         GroupType<Long, Long, Hosts.Sum> type = SUM.snapshotEntries(1_000_000);
-        try (RaftHost first = hosts.alone(1)
-                .group("sum", type)
-                .start(new World(real.clock(), disk, real.random(), real.threads(), real.networks()))) {
+        World faulty = new World(real.clock(), disk, real.random(), real.threads(), real.networks());
+        try (RaftHost first = hosts.first(1).group("sum", type).start(faulty);
+                RaftHost second = hosts.first(2).group("sum", type).start(faulty)) {
+            // The third host stops and later needs the log, whereas a new host would receive a snapshot.
+            try (RaftHost third = hosts.first(3).group("sum", type).start()) {
+                third.awaitLeaders(PATIENCE).join();
+                third.replica("sum", type).orElseThrow().propose(0L).join();
+            }
             for (int round = 0; round < 100; round++) {
                 Stream.generate(() -> first.client("sum", type).propose(1L))
                         .limit(500)
@@ -443,19 +448,18 @@ class HostOperationTest {
                         .forEach(CompletableFuture::join);
             }
             exhausted.set(true);
-            RaftHost second = hosts.start(
-                    2,
-                    hosts.alone(2)
-                            .group("sum", type)
-                            .requestTimeout(Duration.ofSeconds(1))
-                            .join(hosts.address(1)));
+            RaftHost third = hosts.start(3, hosts.first(3).group("sum", type));
             until(
-                    "it warns",
-                    () -> first.status("sum").orElseThrow().warnings().stream()
+                    "the leader warns",
+                    () -> Stream.of(first, second)
+                            .flatMap(host -> host.status("sum").orElseThrow().warnings().stream())
                             .anyMatch(warning -> warning.contains("Too many open files")));
             exhausted.set(false);
-            Hosts.awaitVoters(second, 1L, second.id());
-            assertThat(second.client("sum", type).query(0L, PATIENCE).join()).isEqualTo(50_000);
+            long commit = first.status("sum").orElseThrow().commit();
+            until(
+                    "the third host catches up",
+                    () -> third.status("sum").orElseThrow().applied() >= commit);
+            assertThat(third.client("sum", type).query(0L, PATIENCE).join()).isEqualTo(50_000);
         }
     }
 }

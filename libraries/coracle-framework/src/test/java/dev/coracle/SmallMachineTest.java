@@ -108,7 +108,8 @@ class SmallMachineTest {
                         .write(beginning.getBytes(StandardCharsets.US_ASCII));
             }
         }
-        assertThat(kindOf(keep(clients.open()).propose(0L)).get()).isEqualTo(RaftException.Kind.OVERLOADED);
+        // Connections without a request are closed to make room.
+        assertThat(keep(clients.open()).propose(0L).get()).isEmpty();
 
         var joiner = keep(member(directory.resolve("2"))
                 .requestTimeout(Await.TIMEOUT)

@@ -111,9 +111,7 @@ class FullHeapLongTest {
             String[] follower = {root.resolve("follower").toString(), leader.raftAddress()};
             start(G1, follower);
             int batches = fill(store, shape, 0);
-            awaitFollower(leader);
-            stopFollower();
-
+            stopFollowerThatHasCaughtUp(leader);
             for (int i = 0; i < batches; i++) {
                 store.keys().txn(shape.batch(i, 0)).join();
             }
@@ -147,9 +145,7 @@ class FullHeapLongTest {
             }
             assertThat(leader.reports().join().get(0).sessionBytes()).isGreaterThan(30 << 20);
 
-            awaitFollower(leader);
-            stopFollower();
-
+            stopFollowerThatHasCaughtUp(leader);
             for (int i = 0; i < 3; i++) {
                 store.keys().delete(Op.delete(Span.of("absent"))).join();
             }
@@ -163,6 +159,13 @@ class FullHeapLongTest {
                 stopFollower();
             }
         }
+    }
+
+    /** The leader keeps its log for a new member until a snapshot finds that member caught up. */
+    private void stopFollowerThatHasCaughtUp(Raft<?, ?, ?> leader) throws Exception {
+        awaitFollower(leader);
+        leader.snapshot().join();
+        stopFollower();
     }
 
     private void stopFollower() throws Exception {

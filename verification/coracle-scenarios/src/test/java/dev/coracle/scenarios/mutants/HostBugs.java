@@ -59,7 +59,7 @@ final class HostBugs {
                     "REQUESTS_REACH_THEIR_GROUP",
                     "internal/hosts/client/GroupRouteCache.java",
                     "current(expected, type.template().maxEntryBytes, traces, known -> false)",
-                    "groups.computeIfAbsent(new ExpectedGroupDescriptor(type.name(), type.name(), type.template().kind, set, shards), same -> newGroup(expected, type.template().maxEntryBytes, traces))"),
+                    "groups.computeIfAbsent(new ExpectedGroupDescriptor(type.name(), type.name(), type.template().kind, set, shards, schema), same -> newGroup(expected, type.template().maxEntryBytes, traces))"),
             new Mutant(
                     "a client repeats a command whose connection broke",
                     "CERTAINTY",
