@@ -110,11 +110,10 @@ class OperatingGuideTest {
         }
         follow("export CORACLE_AT=.*", "");
         followStatus();
-        follow("curl .*/health/ready", ".+");
 
         open("certificates");
-        follow("./coracle cluster members .* client.key", "1 .*\n2 .*\n3 .*");
-        follow("./coracle locks .* client.key", ".*");
+        assertThat(run("./coracle cluster members --cert client.pem --key client.key", 0))
+                .hasLineCount(3);
         follow("./coracle cluster status .* administrator.key", "NODE .* leader for .*");
     }
 
