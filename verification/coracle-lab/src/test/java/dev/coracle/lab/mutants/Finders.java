@@ -36,7 +36,8 @@ final class Finders {
                 "`SmallWorlds`: every interleaving in each world, up to 1000 states, then up to 10000",
                 EnumSet.of(Mutants.Scope.SAFETY)));
         kinds.add(new Kind(
-                Behaviours.ofTheCore(Pattern.compile(".*")),
+                // CoreTestsMapTest checks a document, and no behavior.
+                Behaviours.ofTheCore(Pattern.compile("^(?!.*CoreTestsMapTest).*")),
                 "the core's other tests, in the order of their classes' names",
                 CORE));
         kinds.add(new Kind(
