@@ -6,8 +6,8 @@ import dev.coracle.etcd.internal.http.JsonApiGateway;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.node.transport.TerminationWaiter;
 import dev.coracle.transport.grpc.internal.port.WarningDeduplicator;
+import dev.coracle.transport.grpc.internal.support.EventLoops;
 import dev.coracle.transport.grpc.internal.support.LibraryCompatibilityCheck;
-import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.tls.RevocableTrust;
 import dev.coracle.transport.grpc.internal.tls.TlsConnectionMonitor;
 import dev.coracle.transport.grpc.internal.tls.TlsFailureMessages;
@@ -76,7 +76,7 @@ public final class ClientPorts {
         this.limits = limits;
         connections = new Semaphore(limits.connections());
         int threads = Math.min(MAX_EVENT_LOOPS, Runtime.getRuntime().availableProcessors() / 2);
-        loops = NetworkThreads.newEventLoops("coracle-etcd", Math.max(1, threads));
+        loops = EventLoops.start("coracle-etcd", Math.max(1, threads));
         http1 = new DefaultChannelGroup(loops.next());
     }
 
@@ -146,7 +146,7 @@ public final class ClientPorts {
         }
         servers.forEach(server -> TerminationWaiter.upTo(CLOSE_MILLIS, server::awaitTermination));
         servers.forEach(Server::shutdownNow);
-        TerminationWaiter.upTo(CLOSE_MILLIS, loops.shutdownGracefully(0, CLOSE_MILLIS, TimeUnit.MILLISECONDS)::await);
+        TerminationWaiter.upTo(CLOSE_MILLIS, EventLoops.shutDown(loops, CLOSE_MILLIS)::await);
     }
 
     private void logClosing(Channel channel, String reason) {

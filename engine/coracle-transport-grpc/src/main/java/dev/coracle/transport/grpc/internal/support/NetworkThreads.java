@@ -4,7 +4,6 @@ import dev.coracle.node.transport.DaemonThreadFactory;
 import dev.coracle.node.transport.FlushBatcher;
 import dev.coracle.node.transport.TerminationWaiter;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.nio.NioEventLoopGroup;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
@@ -69,8 +68,8 @@ public final class NetworkThreads {
         handlers = DaemonThreadFactory.pool("coracle-call", callThreads);
         replies = DaemonThreadFactory.pool("coracle-call-answer", callThreads);
         pools = List.of(handlers, replies, control);
-        eventLoops = newEventLoops("coracle-net", ioThreads);
-        grpcLoops = grpcThreads == 0 ? eventLoops : newEventLoops("coracle-net-grpc", grpcThreads);
+        eventLoops = EventLoops.start("coracle-net", ioThreads);
+        grpcLoops = grpcThreads == 0 ? eventLoops : EventLoops.start("coracle-net-grpc", grpcThreads);
         timer.prestartCoreThread();
     }
 
@@ -82,18 +81,6 @@ public final class NetworkThreads {
     /** Creates the threads for a standalone member, or for a host with many Raft groups. */
     public static NetworkThreads ofNode(int ioThreads, int grpcThreads, boolean host) {
         return new NetworkThreads(ioThreads, grpcThreads, true, host ? HOST_CALL_THREADS : CALL_THREADS);
-    }
-
-    /**
-     * Creates a group of NIO event loops. This method uses {@code NioEventLoopGroup}, which Netty 4.2 deprecates,
-     * because many applications use Netty 4.1, which lacks the replacement. The threads start immediately, so that a
-     * later connection does not depend on the process being able to start one.
-     */
-    @SuppressWarnings("deprecation")
-    public static EventLoopGroup newEventLoops(String name, int threads) {
-        EventLoopGroup group = new NioEventLoopGroup(threads, DaemonThreadFactory.named(name));
-        group.forEach(loop -> loop.execute(() -> {}));
-        return group;
     }
 
     /**
@@ -170,7 +157,7 @@ public final class NetworkThreads {
         List<EventLoopGroup> groups =
                 Stream.of(eventLoops, grpcLoops).distinct().toList();
         for (EventLoopGroup group : groups) {
-            Future<?> unused = group.shutdownGracefully(0, timeoutMillis, TimeUnit.MILLISECONDS);
+            Future<?> unused = EventLoops.shutDown(group, timeoutMillis);
         }
         groups.forEach(
                 group -> TerminationWaiter.upTo(timeoutMillis / groups.size(), group.terminationFuture()::await));
