@@ -22,7 +22,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -43,9 +42,6 @@ final class Audit {
 
     /** The messages that were sent without a compensating command. */
     final Set<Step> uncompensated = ConcurrentHashMap.newKeySet();
-
-    /** How often a handler has refused such a message. */
-    final AtomicLong drops = new AtomicLong();
 
     /** How many tries of each call have not failed for certain. */
     private final Map<Step, Integer> tries = new HashMap<>();

@@ -107,7 +107,15 @@ public final class EntityBank implements ApplicationUnderTest {
         newestVersion = release.version();
         int fee = chance.nextInt(100);
         Function<Life, Rules> rules = life -> new Rules(
-                release, fee, isTight ? 5 : 2, (int) site.tick().toMillis(), chance, audit, life, new AtomicLong());
+                release,
+                fee,
+                isTight ? 5 : 2,
+                (int) site.tick().toMillis(),
+                chance,
+                audit,
+                life,
+                new AtomicLong(),
+                new AtomicLong());
         TaskProvider provider = new TaskProvider(audit, chance, timers);
         EntityHost.of(host)
                 .service(Integer.class, fee)

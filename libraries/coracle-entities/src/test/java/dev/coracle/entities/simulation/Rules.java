@@ -17,6 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * @param fee differs between hosts
  * @param fanOut the most messages that a call sends at once
  * @param messages counts the runs of messages that have returned
+ * @param drops counts the refusals of messages that have no compensating command
  */
 record Rules(
         ApplicationRelease release,
@@ -26,7 +27,8 @@ record Rules(
         Random random,
         Audit audit,
         Life life,
-        AtomicLong messages) {
+        AtomicLong messages,
+        AtomicLong drops) {
     /** Set while a leader decides, so a rule that runs anywhere else throws. */
     static final ThreadLocal<Rules> CURRENT = new ThreadLocal<>();
 
@@ -78,7 +80,7 @@ record Rules(
                 audit.onRefusedOrDiscarded(step);
             }
             if (audit.uncompensated.contains(step)) {
-                audit.drops.incrementAndGet();
+                drops.incrementAndGet();
             }
             throw refusal;
         }

@@ -186,12 +186,12 @@ final class Witness implements InvocationHandler {
         try {
             long messages = rules.messages().get();
             boolean maySend = turn.roomBytes() > 0;
-            long uncounted = audit.drops.get() - shard.droppedMessages();
+            long uncounted = rules.drops().get() - shard.droppedMessages();
             tasks.beforeTurn(turn, life, past);
             Optional<ShardRequest> next = shard.decide(turn);
             tasks.afterTurn(next);
             audit.require(
-                    audit.drops.get() - shard.droppedMessages() == uncounted,
+                    rules.drops().get() - shard.droppedMessages() == uncounted,
                     Promise.DROPS_COUNTED,
                     "%s miscounts the messages that it drops",
                     life);
