@@ -41,7 +41,7 @@ final class TransportContext {
     boolean longMessage;
 
     private int incomingSnapshots;
-    private final EventLoopGroup group = TransportThreadFactory.eventLoops("coracle-http", 1);
+    private final EventLoopGroup group = HttpEventLoops.start("coracle-http", 1);
     private volatile @Nullable Inbound inbound;
     private volatile boolean closed;
 
@@ -159,7 +159,7 @@ final class TransportContext {
         connections.close();
         diskExecutor.shutdown();
         TerminationWaiter.upTo(timeoutMillis, diskExecutor::awaitTermination);
-        Future<?> ended = group.shutdownGracefully(0, timeoutMillis, TimeUnit.MILLISECONDS);
+        Future<?> ended = HttpEventLoops.shutDown(group, timeoutMillis);
         TerminationWaiter.upTo(timeoutMillis, ended::await);
     }
 
