@@ -16,6 +16,7 @@ module dev.coracle {
     exports dev.coracle.effects;
     exports dev.coracle.internal.access to
             dev.coracle.entities,
+            dev.coracle.etcd,
             dev.coracle.junit,
             dev.coracle.server,
             dev.coracle.spring,
@@ -34,7 +35,6 @@ module dev.coracle {
     exports dev.coracle.internal.settings to
             dev.coracle.cli;
     exports dev.coracle.internal.status to
-            dev.coracle.etcd,
             dev.coracle.metrics;
     exports dev.coracle.internal.tls to
             dev.coracle.etcd;

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -132,6 +133,18 @@ final class PackageAccess extends FrameworkAccess {
     @Override
     public void onBootstrapStatus(RaftBuilder<?, ?, ?> builder, Consumer<String> listener) {
         builder.onBootstrapStatus(listener);
+    }
+
+    @Override
+    public Runnable addAdvice(Raft<?, ?, ?> member, String text) {
+        List<String> advice = member.advice();
+        advice.add(text);
+        return () -> advice.remove(text);
+    }
+
+    @Override
+    public boolean isInsecure(Raft<?, ?, ?> member) {
+        return member.isInsecure();
     }
 
     @Override

@@ -21,7 +21,6 @@ import dev.coracle.internal.membership.TransferLeadershipTask;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.rpc.HungSnapshotCaptureDetector;
-import dev.coracle.internal.status.MemberAccessor;
 import dev.coracle.internal.status.SafeStopEvaluator;
 import dev.coracle.internal.verify.ClusterStateVerifier;
 import dev.coracle.node.RaftNode;
@@ -76,12 +75,6 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         implements Proposer<C, R>, AutoCloseable {
     static {
         FrameworkAccess.install(new PackageAccess());
-    }
-
-    static {
-        MemberAccessor.install(
-                member -> ((Raft<?, ?, ?>) member).advice(),
-                member -> ((Raft<?, ?, ?>) member).engineOrRoot().settings().insecure);
     }
 
     private final MemberHandle<C, R, S> member;
@@ -633,8 +626,12 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         return engineOrRoot().context().lastBackup().time();
     }
 
-    private List<String> advice() {
+    List<String> advice() {
         return engineOrRoot().context().advice();
+    }
+
+    boolean isInsecure() {
+        return engineOrRoot().settings().insecure;
     }
 
     static <T extends @Nullable Object> T await(CompletableFuture<T> future) {

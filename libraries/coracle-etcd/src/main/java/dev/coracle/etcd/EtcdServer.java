@@ -18,7 +18,7 @@ import dev.coracle.etcd.internal.service.KvService;
 import dev.coracle.etcd.internal.service.LeaseService;
 import dev.coracle.etcd.internal.service.LockService;
 import dev.coracle.etcd.internal.watch.WatchStream;
-import dev.coracle.internal.status.MemberAccessor;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.tls.OpenPortGuard;
 import dev.coracle.node.transport.DaemonThreadFactory;
 import dev.coracle.store.Store;
@@ -248,8 +248,8 @@ public final class EtcdServer implements AutoCloseable {
                     ? Objects.requireNonNull(settings.tls)
                     : InsecureServerCredentials.create();
             boolean open = OpenPortGuard.isOpen(ClientUrls.address(url), credentials);
-            boolean allowed =
-                    (ClientUrls.isEncrypted(url) && settings.admitsAnyTlsClient) || MemberAccessor.isInsecure(raft);
+            boolean allowed = (ClientUrls.isEncrypted(url) && settings.admitsAnyTlsClient)
+                    || FrameworkAccess.get().isInsecure(raft);
             if (open && !allowed) {
                 throw new IllegalArgumentException(
                         "URL to listen at: " + url + " is not a loopback address, and without"
@@ -264,7 +264,7 @@ public final class EtcdServer implements AutoCloseable {
                 String advice = "etcd's API at " + bound + " is open without mutual TLS, so anyone who can reach it"
                         + " can read and change all keys; use an https URL with client certificates";
                 LoggerFactory.getLogger(EtcdServer.class).warn(advice);
-                adviceRemovals.add(MemberAccessor.addAdvice(raft, advice));
+                adviceRemovals.add(FrameworkAccess.get().addAdvice(raft, advice));
             }
         }
         advertiser.advertise(

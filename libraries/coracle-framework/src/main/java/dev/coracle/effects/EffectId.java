@@ -1,5 +1,6 @@
 package dev.coracle.effects;
 
+import dev.coracle.node.text.LogText;
 import java.util.HexFormat;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -27,7 +28,7 @@ public record EffectId(long term, long index, int position) implements Comparabl
     public static EffectId parse(String text) {
         Matcher parts = TEXT.matcher(text.strip());
         if (!parts.matches()) {
-            throw new IllegalArgumentException("id: \"" + text.replaceAll("\\p{Cc}", " ")
+            throw new IllegalArgumentException("id: \"" + LogText.oneLine(text)
                     + "\" must be three hexadecimal numbers with hyphens between them, as the status shows it");
         }
         return new EffectId(

@@ -157,6 +157,12 @@ public abstract class FrameworkAccess {
     /** Sets a listener that is told, on the starting thread, what a founder without data is waiting for. */
     public abstract void onBootstrapStatus(RaftBuilder<?, ?, ?> builder, Consumer<String> listener);
 
+    /** Adds a sentence to the advice of a member or its host, and returns an action that removes it. */
+    public abstract Runnable addAdvice(Raft<?, ?, ?> member, String text);
+
+    /** Returns whether a member or its host may listen beyond loopback without mutual TLS. */
+    public abstract boolean isInsecure(Raft<?, ?, ?> member);
+
     /** Returns a member's observer, so that a module can report an operation once even if it takes several requests. */
     public abstract Optional<RequestObserver> requestObserver(RaftBuilder<?, ?, ?> builder);
 

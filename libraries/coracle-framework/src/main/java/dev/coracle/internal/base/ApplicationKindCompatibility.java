@@ -1,5 +1,6 @@
 package dev.coracle.internal.base;
 
+import dev.coracle.node.text.LogText;
 import dev.coracle.node.text.Phrase;
 
 /**
@@ -77,6 +78,6 @@ public final class ApplicationKindCompatibility {
     }
 
     private static String quoted(String text) {
-        return '"' + text.substring(0, Math.min(text.length(), MAX_SHOWN_CHARS)).replaceAll("\\p{Cc}", " ") + '"';
+        return '"' + LogText.oneLine(text.substring(0, Math.min(text.length(), MAX_SHOWN_CHARS))) + '"';
     }
 }

@@ -1,5 +1,6 @@
 package dev.coracle.internal.base;
 
+import dev.coracle.node.text.LogText;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -23,7 +24,7 @@ public final class GroupNames {
      */
     public static String require(String field, String name) {
         if (name.length() > MAX_CHARS || !NAME.matcher(name).matches()) {
-            String shown = name.substring(0, Math.min(name.length(), MAX_CHARS)).replaceAll("\\p{Cc}", " ");
+            String shown = LogText.oneLine(name.substring(0, Math.min(name.length(), MAX_CHARS)));
             throw new IllegalArgumentException(field + ": \"" + shown + "\" must have 1 to " + MAX_CHARS
                     + " ASCII letters, digits, dots, hyphens and underscores, and begin with a letter or digit");
         }

@@ -3,6 +3,7 @@ package dev.coracle.internal.checkpoint;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.bytes.Checksums;
 import dev.coracle.internal.state.SnapshotHeader;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -14,7 +15,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.zip.CRC32C;
 
 /**
  * The list of a checkpoint's files. In a snapshot, the list is a section after the header: a count, followed by the
@@ -130,8 +130,6 @@ final class CheckpointFileList {
 
     /** Returns the checksum of the list, which distinguishes different checkpoints at the same index. */
     int checksum() {
-        CRC32C checksum = new CRC32C();
-        checksum.update(encode());
-        return (int) checksum.getValue();
+        return Checksums.of(encode());
     }
 }

@@ -17,6 +17,7 @@ import dev.coracle.internal.local.MembershipAndLeaderTracker;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LongPollResponseCallback;
 import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
@@ -242,7 +243,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
                             : ask(bytes, leftNanos),
                     query);
         } catch (ApplicationCodeInvoker.FailedException e) {
-            fail(reply, UnfinishedReads.causeOf(e.thrown()), false);
+            fail(reply, RpcClientUtils.cause(e.thrown()), false);
             return;
         }
         if (answer.isDone() && !answer.isCompletedExceptionally()) {

@@ -2,12 +2,12 @@ package dev.coracle.internal.command;
 
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -57,16 +57,10 @@ public final class UnfinishedReads {
             if (thrown == null) {
                 reply.done(value);
             } else {
-                onThrown.accept(causeOf(thrown));
+                onThrown.accept(RpcClientUtils.cause(thrown));
             }
         });
         scheduleCheck();
-    }
-
-    static Throwable causeOf(Throwable thrown) {
-        return thrown instanceof CompletionException wrapper && wrapper.getCause() != null
-                ? wrapper.getCause()
-                : thrown;
     }
 
     private boolean remove(Read read) {

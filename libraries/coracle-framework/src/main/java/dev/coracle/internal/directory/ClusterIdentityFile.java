@@ -5,6 +5,7 @@ import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.GroupMemberIdentity;
 import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.bytes.Checksums;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
@@ -23,7 +24,6 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -332,9 +332,7 @@ public record ClusterIdentityFile(
     }
 
     private static String checksumLine(String body) {
-        CRC32C checksum = new CRC32C();
-        checksum.update(body.getBytes(StandardCharsets.UTF_8));
-        return "crc32c=" + Long.toHexString(checksum.getValue()) + "\n";
+        return "crc32c=" + Integer.toHexString(Checksums.of(body.getBytes(StandardCharsets.UTF_8))) + "\n";
     }
 
     private static ClusterIdentityFile parse(Path path, String text) throws StorageException {

@@ -1,5 +1,6 @@
 package dev.coracle.internal.directory;
 
+import dev.coracle.internal.bytes.Checksums;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import java.io.IOException;
@@ -7,7 +8,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.zip.CRC32C;
 
 /**
  * The IDs of a node's most recent starts, as recorded in its data directory. Other members use these IDs to detect a
@@ -168,8 +168,6 @@ public record NodeStartHistory(long generation, int admitted, List<Long> ids) {
     }
 
     private static int checksum(ByteBuffer bytes) {
-        CRC32C checksum = new CRC32C();
-        checksum.update(bytes.slice(CHECKSUM_BYTES, SLOT_BYTES - CHECKSUM_BYTES));
-        return (int) checksum.getValue();
+        return Checksums.of(bytes, CHECKSUM_BYTES, SLOT_BYTES - CHECKSUM_BYTES);
     }
 }

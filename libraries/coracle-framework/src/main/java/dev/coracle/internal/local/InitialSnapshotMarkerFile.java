@@ -1,13 +1,13 @@
 package dev.coracle.internal.local;
 
 import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.bytes.Checksums;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,7 +55,7 @@ public record InitialSnapshotMarkerFile(Disk disk, Path directory) {
         ByteBuffer bytes = ByteBuffer.allocate(1 + state.length + Integer.BYTES)
                 .put(VERSION)
                 .put(state);
-        bytes.putInt(checksum(bytes.array(), bytes.position()));
+        bytes.putInt(Checksums.of(bytes, 0, bytes.position()));
         try (DiskFile file = disk.open(directory.resolve(NAME), Disk.Mode.CREATE_OR_TRUNCATE)) {
             file.write(bytes.flip(), 0);
         } catch (IOException e) {
@@ -72,16 +72,10 @@ public record InitialSnapshotMarkerFile(Disk disk, Path directory) {
             ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(file.size(), MAX_BYTES));
             file.read(bytes, 0);
             int end = bytes.capacity() - Integer.BYTES;
-            return end > 0 && bytes.get(0) == VERSION && bytes.getInt(end) == checksum(bytes.array(), end)
+            return end > 0 && bytes.get(0) == VERSION && bytes.getInt(end) == Checksums.of(bytes, 0, end)
                     ? Arrays.copyOfRange(bytes.array(), 1, end)
                     : null;
         }
-    }
-
-    private static int checksum(byte[] bytes, int length) {
-        CRC32C checksum = new CRC32C();
-        checksum.update(bytes, 0, length);
-        return (int) checksum.getValue();
     }
 
     private void warn(IOException e) {

@@ -1,6 +1,7 @@
 package dev.coracle.internal.records;
 
 import dev.coracle.Codec;
+import dev.coracle.internal.bytes.Checksums;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -10,7 +11,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Predicate;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -157,7 +157,7 @@ public record CodecSchema(List<Part> codecs, List<Type> types) {
         byte[] body = CODEC.encode(this);
         return ByteBuffer.allocate(HEAD_BYTES + body.length)
                 .put(VERSION)
-                .putInt(checksum(body))
+                .putInt(Checksums.of(body))
                 .put(body)
                 .array();
     }
@@ -171,13 +171,7 @@ public record CodecSchema(List<Part> codecs, List<Type> types) {
         TypeEncodingResolver.require(bytes.length >= HEAD_BYTES, "it has only " + bytes.length + " bytes");
         TypeEncodingResolver.require(bytes[0] == VERSION, "its version " + bytes[0] + " must be " + VERSION);
         byte[] body = Arrays.copyOfRange(bytes, HEAD_BYTES, bytes.length);
-        TypeEncodingResolver.require(ByteBuffer.wrap(bytes).getInt(1) == checksum(body), "its checksum is wrong");
+        TypeEncodingResolver.require(ByteBuffer.wrap(bytes).getInt(1) == Checksums.of(body), "its checksum is wrong");
         return CODEC.decode(body);
-    }
-
-    static int checksum(byte[] bytes) {
-        CRC32C checksum = new CRC32C();
-        checksum.update(bytes);
-        return (int) checksum.getValue();
     }
 }

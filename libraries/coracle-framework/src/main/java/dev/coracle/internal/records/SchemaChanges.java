@@ -1,5 +1,6 @@
 package dev.coracle.internal.records;
 
+import dev.coracle.internal.bytes.Checksums;
 import dev.coracle.internal.records.SchemaCompatibilityChecker.Change;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
@@ -97,6 +98,6 @@ public record SchemaChanges(List<Change> list) {
 
     private static String idOf(List<Change> changes) {
         String keys = changes.stream().map(Change::key).distinct().sorted().collect(Collectors.joining("\n"));
-        return "shape-" + HexFormat.of().toHexDigits(CodecSchema.checksum(keys.getBytes(StandardCharsets.UTF_8)));
+        return "shape-" + HexFormat.of().toHexDigits(Checksums.of(keys.getBytes(StandardCharsets.UTF_8)));
     }
 }

@@ -3,6 +3,7 @@ package dev.coracle.internal.state;
 import dev.coracle.SessionId;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.Checksums;
 import dev.coracle.node.Failure;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -14,7 +15,6 @@ import java.util.List;
 import java.util.ListIterator;
 import java.util.Map;
 import java.util.Objects;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -300,7 +300,7 @@ public final class ClientSessionTable {
 
     private static Outcome duplicateOutcome(
             Session session, long sequence, Answer answer, EntryEnvelope.InSession command) {
-        if (answer.checksum != checksum(command.payload())) {
+        if (answer.checksum != Checksums.of(command.payload())) {
             return new Outcome.Refused(
                     Failure.Kind.REFUSED_CONFIG,
                     "sequence: " + sequence + " of session " + session.id
@@ -366,7 +366,7 @@ public final class ClientSessionTable {
 
     private void cache(EntryEnvelope.InSession command, long index, int size, byte @Nullable [] result) {
         Session session = Objects.requireNonNull(sessions.get(command.session().index()));
-        Answer answer = new Answer(command.sequence(), index, checksum(command.payload()), size, result);
+        Answer answer = new Answer(command.sequence(), index, Checksums.of(command.payload()), size, result);
         session.from(answer.sequence).add(answer);
         addBytes(session, answer.countedBytes());
         expire();
@@ -383,12 +383,6 @@ public final class ClientSessionTable {
             release(eldest.next());
             eldest.remove();
         }
-    }
-
-    private static int checksum(byte[] command) {
-        CRC32C checksum = new CRC32C();
-        checksum.update(command);
-        return (int) checksum.getValue();
     }
 
     /** Copies the sessions, so that they can be written while further commands are applied. */

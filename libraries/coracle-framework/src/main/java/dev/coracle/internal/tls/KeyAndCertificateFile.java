@@ -114,7 +114,7 @@ final class KeyAndCertificateFile {
                         + (isAscii ? passwordAdvice() : "the password is wrong, or this JDK needs one in ASCII"));
             }
             throw invalid("holds no certificates or keys that can be read (" + e
-                    + "). It must be PEM, PKCS #12, JKS, or" + " certificates in DER. If it is PEM, save it as UTF-8");
+                    + "). It must be PEM, PKCS #12, JKS, or certificates in DER. If it is PEM, save it as UTF-8");
         }
         certificates.addAll(trusted);
         if (certificates.isEmpty() && keyAliases.isEmpty()) {

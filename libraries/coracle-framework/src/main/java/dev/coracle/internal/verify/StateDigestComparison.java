@@ -2,6 +2,7 @@ package dev.coracle.internal.verify;
 
 import dev.coracle.Verification;
 import dev.coracle.internal.base.MemberIds;
+import dev.coracle.node.text.LogText;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -45,8 +46,8 @@ final class StateDigestComparison {
                             : ", and no majority agrees on a state"));
         }
         // Remove control characters, because the reason may quote an application's exception.
-        missing.forEach((id, reason) ->
-                problems.add(MemberIds.nameOf(id) + " cannot be compared: " + reason.replaceAll("\\p{Cc}", " ")));
+        missing.forEach(
+                (id, reason) -> problems.add(MemberIds.nameOf(id) + " cannot be compared: " + LogText.oneLine(reason)));
         boolean pinningChecked = replies.values().stream().anyMatch(StateDigestResponse::pinningChecked);
         return new Verification(index, digests, differing, pinningChecked, problems);
     }

@@ -66,11 +66,7 @@ public final class EntityStringValidator {
 
     /** Returns the beginning of a string in quotes, without control characters. */
     public static String quoted(String text) {
-        return '"' + oneLine(shortened(text, 64)) + '"';
-    }
-
-    public static String oneLine(String text) {
-        return LogText.oneLine(text);
+        return '"' + LogText.oneLine(shortened(text, 64)) + '"';
     }
 
     /** Truncates a string. The result is valid Unicode, so it can always be encoded. */

@@ -4,6 +4,7 @@ import dev.coracle.entities.internal.format.EntityConstants;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.RequestFailureReason;
+import dev.coracle.node.text.LogText;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
@@ -41,7 +42,7 @@ public final class DroppedMessageLog {
                     letter.fromType(),
                     EntityStringValidator.quoted(letter.from()),
                     EntityStringValidator.quoted(letter.to()),
-                    EntityStringValidator.oneLine(reason.toString()),
+                    LogText.oneLine(reason.toString()),
                     total);
         }
     }

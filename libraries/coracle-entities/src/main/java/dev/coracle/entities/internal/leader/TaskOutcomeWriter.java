@@ -160,7 +160,7 @@ final class TaskOutcomeWriter {
         }
         if (failure != null && (Long.bitCount(++failures) == 1 || LOG.isDebugEnabled())) {
             String text = "the task " + nameOf(attempt.row) + " of the type " + type + " has failed in \"" + group
-                    + "\" (failure " + failures + " in this shard): " + EntityStringValidator.oneLine(failure);
+                    + "\" (failure " + failures + " in this shard): " + LogText.oneLine(failure);
             Throwable cause = outcome.cause();
             try {
                 LOG.warn(text, cause == null ? null : LogText.loggable(cause));

@@ -34,7 +34,7 @@ public final class SchemaVersion {
      *
      * @param schema the schema of the class, represented as a sealed interface with this class as its only subtype
      */
-    public record RequestClass(String name, boolean isCommand, ValueSchema schema, VersionedCodec result) {
+    public record RequestClass(boolean isCommand, ValueSchema schema, VersionedCodec result) {
         @SuppressWarnings("TypeParameterUnusedInFormals") // The request's class determines R.
         public <R extends @Nullable Object> R readResult(ShardResponse response) {
             byte[] value = response.orThrow();
@@ -108,7 +108,6 @@ public final class SchemaVersion {
         registry.results().forEach((requestClass, result) -> {
             SchemaTypeNode.Field field = Objects.requireNonNull(root.field(requestClass.getSimpleName()));
             RequestClass request = new RequestClass(
-                    field.name(),
                     Command.class.isAssignableFrom(requestClass),
                     ValueSchema.of(root.permitting(field)),
                     versioned.apply(result));

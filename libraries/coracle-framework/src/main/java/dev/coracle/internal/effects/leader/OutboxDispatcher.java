@@ -9,6 +9,7 @@ import dev.coracle.internal.effects.state.MessagePayload;
 import dev.coracle.internal.effects.state.OutboxQueueId;
 import dev.coracle.internal.effects.state.PendingEffect;
 import dev.coracle.node.Failure;
+import dev.coracle.node.text.LogText;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -151,11 +152,8 @@ public final class OutboxDispatcher {
             // failing.
             progress.batchBytes = progress.pauseNanos == 0 ? bytesOf(batch) / 2 : 1;
         }
-        String problem = MessagePayload.shortened(
-                        address.kind() == OutboxQueueId.Kind.TOPIC
-                                ? failure.text()
-                                : MemberIds.namingHosts(failure.text()))
-                .replaceAll("\\p{Cc}", " ");
+        String problem = LogText.oneLine(MessagePayload.shortened(
+                address.kind() == OutboxQueueId.Kind.TOPIC ? failure.text() : MemberIds.namingHosts(failure.text())));
         if (isHeld(problem)) {
             lastHeldMillis = proposals.clock().estimateMillis();
         }

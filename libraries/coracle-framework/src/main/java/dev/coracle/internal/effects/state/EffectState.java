@@ -3,6 +3,7 @@ package dev.coracle.internal.effects.state;
 import dev.coracle.StateMachine;
 import dev.coracle.effects.EffectId;
 import dev.coracle.internal.state.ChunkedSnapshotSection;
+import dev.coracle.node.text.LogText;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -290,7 +291,7 @@ public final class EffectState {
                 .forEach(timer -> found.add("timer " + TimerNameCodec.shown(timer.name()) + " at "
                         + Instant.ofEpochMilli(timer.timeMillis())));
         String text = String.join(", ", found.subList(0, Math.min(found.size(), MAX_DESCRIBED)));
-        return found.isEmpty() ? "nothing" : MessagePayload.shortened(text).replaceAll("\\p{Cc}", " ");
+        return found.isEmpty() ? "nothing" : LogText.oneLine(MessagePayload.shortened(text));
     }
 
     /**

@@ -6,6 +6,7 @@ import dev.coracle.EntryInfo;
 import dev.coracle.effects.EffectId;
 import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.MemberLogger;
+import dev.coracle.internal.bytes.Checksums;
 import dev.coracle.internal.state.ClientSessionTable;
 import dev.coracle.internal.state.EffectStateHandler;
 import dev.coracle.node.Failure;
@@ -14,7 +15,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.function.Function;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -139,8 +139,6 @@ final class IdempotentCommandApplier<R extends @Nullable Object> {
     }
 
     private static long fingerprint(byte[] command) {
-        CRC32C checksum = new CRC32C();
-        checksum.update(command);
-        return checksum.getValue() << Integer.SIZE | command.length;
+        return (long) Checksums.of(command) << Integer.SIZE | command.length;
     }
 }

@@ -4,6 +4,7 @@ import dev.coracle.internal.backup.GroupBackupFormat;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.bytes.Checksums;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
 import dev.coracle.internal.hosts.catalogue.GroupDeclaration;
@@ -19,7 +20,6 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
-import java.util.zip.CRC32C;
 
 /**
  * The header of a backup of several hosted groups. It is encoded as a magic number, a version, the length-prefixed
@@ -84,7 +84,7 @@ public record HostBackupHeader(List<GroupDeclaration> declarations, List<String>
         out.writeLong(GroupBackupFormat.HOST_MAGIC);
         out.writeInt(VERSION);
         GroupBackupFormat.writePiece(bytes, out);
-        out.writeInt(checksum(bytes));
+        out.writeInt(Checksums.of(bytes));
         for (String group : groups) {
             writer.write(group, target);
         }
@@ -103,7 +103,7 @@ public record HostBackupHeader(List<GroupDeclaration> declarations, List<String>
         }
         GroupBackupFormat.requireVersion(in.readInt(), VERSION);
         byte[] bytes = GroupBackupFormat.readPiece(in);
-        if (in.readInt() != checksum(bytes)) {
+        if (in.readInt() != Checksums.of(bytes)) {
             throw new IOException("the backup is damaged: the checksum of its list of groups does not match");
         }
         try {
@@ -129,11 +129,5 @@ public record HostBackupHeader(List<GroupDeclaration> declarations, List<String>
                 .toList());
         ByteReader.require(declared.containsAll(groups), "groups", "each must be declared");
         return new HostBackupHeader(declare.declarations(), groups);
-    }
-
-    private static int checksum(byte[] bytes) {
-        CRC32C checksum = new CRC32C();
-        checksum.update(bytes);
-        return (int) checksum.getValue();
     }
 }

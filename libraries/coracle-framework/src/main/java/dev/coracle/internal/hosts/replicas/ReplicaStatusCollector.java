@@ -116,7 +116,6 @@ public final class ReplicaStatusCollector {
         return new ReplicaStatusSample(
                 report(lifecycle, status, status.voters(), hostsOf(vitals.silentPeers())),
                 lifecycle.isPlaced() && !engine.status().isBetweenLeaders(replica),
-                false,
                 replica.lastIndex() + replica.applied() + engine.replica().restoredBytes(),
                 engine.status().usage());
     }
@@ -143,11 +142,7 @@ public final class ReplicaStatusCollector {
                 0,
                 0);
         return new ReplicaStatusSample(
-                report(lifecycle, status, status.voters(), List.of()),
-                lifecycle.isPlaced(),
-                true,
-                view.applied(),
-                List.of());
+                report(lifecycle, status, status.voters(), List.of()), lifecycle.isPlaced(), view.applied(), List.of());
     }
 
     private static ReplicaStatusSample notRunning(ReplicaLifecycleManager lifecycle) {
@@ -171,7 +166,7 @@ public final class ReplicaStatusCollector {
                 0);
         List<Long> voters = hostsOf(lifecycle.lastVoters());
         return new ReplicaStatusSample(
-                report(lifecycle, status, voters, List.of()), lifecycle.isPlaced(), false, 0, List.of());
+                report(lifecycle, status, voters, List.of()), lifecycle.isPlaced(), 0, List.of());
     }
 
     private static ReplicaReport report(

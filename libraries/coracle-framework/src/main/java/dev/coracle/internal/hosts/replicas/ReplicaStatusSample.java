@@ -10,11 +10,9 @@ import java.util.List;
  * The status of a replica at one moment.
  *
  * @param placed whether the replica is expected to have a leader by now, so that a missing leader is worth a warning
- * @param silent whether the replica is running but has not reported its status
  * @param progress a value that changes whenever the replica stores, applies or restores something
  */
-public record ReplicaStatusSample(
-        ReplicaReport report, boolean placed, boolean silent, long progress, List<Usage> usage) {
+public record ReplicaStatusSample(ReplicaReport report, boolean placed, long progress, List<Usage> usage) {
     public GroupStatus status() {
         return report.status();
     }

@@ -33,8 +33,7 @@ class HostStartupReadinessTest {
                 "",
                 0,
                 0);
-        return new ReplicaStatusSample(
-                new ReplicaReport(status, List.of(), List.of(), 9, 9), true, false, 0, List.of());
+        return new ReplicaStatusSample(new ReplicaReport(status, List.of(), List.of(), 9, 9), true, 0, List.of());
     }
 
     private void setOthers(ReplicaStatusSample... samples) {
@@ -59,8 +58,7 @@ class HostStartupReadinessTest {
                 unreadyReason,
                 0,
                 0);
-        return new ReplicaStatusSample(
-                new ReplicaReport(status, voters, List.of(), 9, 9), true, false, progress, List.of());
+        return new ReplicaStatusSample(new ReplicaReport(status, voters, List.of(), 9, 9), true, progress, List.of());
     }
 
     private String at(long now, ReplicaStatusSample sample) {
