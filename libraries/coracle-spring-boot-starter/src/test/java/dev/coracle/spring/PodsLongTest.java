@@ -7,13 +7,13 @@ import dev.coracle.Raft;
 import dev.coracle.store.Store;
 import dev.coracle.testsupport.Ports;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -43,18 +43,17 @@ class PodsLongTest {
 
     @ImportAutoConfiguration(StoreAutoConfiguration.class)
     static class Shop {
-        /** Prints the voters whenever they change. */
-        public static void main(String[] arguments) {
+        /** Prints the voters, if they have changed, after each byte on the standard input. */
+        public static void main(String[] arguments) throws IOException {
             ApplicationContext context = SpringApplication.run(Shop.class);
             Raft<?, ?, ?> store = context.getBean(Store.class).member().orElseThrow();
             String printed = "";
-            while (!store.stopped().isDone()) {
+            while (System.in.read() >= 0 && !store.stopped().isDone()) {
                 String line = "voters: " + voters(store);
                 if (!line.equals(printed)) {
                     System.out.println(line);
                     printed = line;
                 }
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
             }
         }
 
@@ -132,10 +131,13 @@ class PodsLongTest {
 
     private void awaitOutput(int pod, String regex) throws Exception {
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
+        PrintWriter prompts = new PrintWriter(pods.get(pod).outputWriter());
         while (!Pattern.compile(regex).matcher(Files.readString(log(pod))).find()) {
             if (pods.get(pod).waitFor(50, TimeUnit.MILLISECONDS) || System.nanoTime() - deadline > 0) {
                 assertThat(log(pod)).content().containsPattern(regex);
             }
+            prompts.print('\n');
+            prompts.flush();
         }
     }
 }

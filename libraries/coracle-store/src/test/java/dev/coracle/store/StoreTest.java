@@ -26,7 +26,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -425,13 +424,8 @@ class StoreTest {
                 for (Store store : List.of(client, member)) {
                     Hold first = store.lock("beside callbacks").acquire();
                     Future<Hold> second = THREADS.submit(store.lock("beside callbacks")::acquire);
-                    while (store.keys()
-                                    .get(Op.get(Span.prefix("beside callbacks/")))
-                                    .join()
-                                    .count()
-                            < 2) {
-                        LockSupport.parkNanos(1_000_000);
-                    }
+                    Op.Get queue = Op.get(Span.prefix("beside callbacks/"));
+                    Await.until(() -> store.keys().get(queue).join().count() >= 2);
                     first.close();
                     second.get().close();
                     assertThat(store.map("beside callbacks", Codec.utf8()).get("k"))
