@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Jvm;
-import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,22 +18,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class DirectMemoryTest {
     private static final String DONE = "all commands returned";
-
-    /** Returns each command as its result. */
-    static final class Echo implements StateMachine<byte[], byte[]> {
-        @Override
-        public byte[] apply(byte[] command) {
-            return command;
-        }
-
-        @Override
-        public PinnedState snapshot() {
-            return out -> {};
-        }
-
-        @Override
-        public void restore(InputStream in) {}
-    }
 
     /** Runs two members and a client. The arguments are a directory, and a TLS file if they use TLS. */
     public static void main(String[] arguments) throws Exception {
@@ -55,8 +38,8 @@ class DirectMemoryTest {
         }
     }
 
-    private static RaftBuilder<byte[], byte[], Echo> member(String[] arguments, String name) {
-        var member = Raft.builder(new Echo(), Codec.bytes(), Codec.bytes())
+    private static RaftBuilder<byte[], byte[], Echo<byte[]>> member(String[] arguments, String name) {
+        var member = Raft.builder(new Echo<byte[]>(), Codec.bytes(), Codec.bytes())
                 .raftAddress("127.0.0.1:0")
                 .dataDirectory(Path.of(arguments[0], name))
                 .requestTimeout(Await.TIMEOUT);

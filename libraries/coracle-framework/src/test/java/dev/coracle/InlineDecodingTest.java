@@ -3,7 +3,6 @@ package dev.coracle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.testsupport.Await;
-import java.io.InputStream;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -17,21 +16,6 @@ class InlineDecodingTest {
         Validated {
             recordThread(value);
         }
-    }
-
-    private static final class Echo<T> implements StateMachine<T, T> {
-        @Override
-        public T apply(T command) {
-            return command;
-        }
-
-        @Override
-        public PinnedState snapshot() {
-            return out -> {};
-        }
-
-        @Override
-        public void restore(InputStream in) {}
     }
 
     private static <T> T recordThread(T value) {

@@ -55,7 +55,7 @@ final class SmallWorld {
     int inputsAReady = 1;
 
     /** How many storage writes may be under way on a server. */
-    int writesUnderWay = 2;
+    final int writesUnderWay = 2;
 
     /** No server goes beyond this term. */
     int maxTerm = 15;
@@ -134,11 +134,6 @@ final class SmallWorld {
 
     SmallWorld inputsAReady(int value) {
         inputsAReady = value;
-        return this;
-    }
-
-    SmallWorld writesUnderWay(int value) {
-        writesUnderWay = value;
         return this;
     }
 

@@ -3,13 +3,9 @@ package dev.coracle.entities.internal.shard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.StateMachine.PinnedState;
-import dev.coracle.entities.Command;
-import dev.coracle.entities.Entity;
-import dev.coracle.entities.EntityType;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.ShardMetadata;
-import dev.coracle.entities.internal.leader.CrossShardPoisonJobTracker;
 import dev.coracle.entities.internal.rows.InMemoryRowStore;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.rows.RowStore;
@@ -31,26 +27,12 @@ import org.junit.jupiter.api.io.TempDir;
 /** The messages that a shard on disk keeps in memory must behave like stored rows. */
 @Tag("slow")
 class BufferedInboxTest {
-    sealed interface Request {}
-
-    record Nothing() implements Request, Command<String, Void> {
-        @Override
-        public Void run(Entity<String> entity) {
-            return null;
-        }
-    }
-
     @TempDir
     Path directory;
 
-    private final RocksDbShard shard = newShard();
+    private final RocksDbShard shard = BareShards.onDisk();
     private final RowStore rows = (RowStore) ShardAccess.rowsOf(shard);
     private final InMemoryRowStore model = new InMemoryRowStore();
-
-    private static RocksDbShard newShard() {
-        return (RocksDbShard) ShardAccess.onDisk(
-                EntityType.of("rows", String.class, Request.class), "rows/0", new CrossShardPoisonJobTracker());
-    }
 
     @BeforeEach
     void open() throws Exception {
@@ -124,7 +106,7 @@ class BufferedInboxTest {
     @Test
     void theDigestIncludesBufferedMessages() throws Exception {
         onBoth(store -> receive(store, 1, 10));
-        RocksDbShard unbuffered = newShard();
+        RocksDbShard unbuffered = BareShards.onDisk();
         unbuffered.open(Files.createDirectory(directory.resolve("other")));
         try {
             ((RowStore) ShardAccess.rowsOf(unbuffered)).write(model.all());

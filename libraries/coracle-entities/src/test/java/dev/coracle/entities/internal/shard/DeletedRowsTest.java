@@ -2,14 +2,9 @@ package dev.coracle.entities.internal.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.entities.Command;
-import dev.coracle.entities.Entity;
-import dev.coracle.entities.EntityType;
 import dev.coracle.entities.internal.format.Batch;
-import dev.coracle.entities.internal.leader.CrossShardPoisonJobTracker;
 import dev.coracle.entities.internal.rows.InMemoryRowStore;
 import dev.coracle.entities.internal.rows.RowStore;
-import dev.coracle.entities.internal.schema.EntitySchema;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,23 +29,11 @@ class DeletedRowsTest {
     /** Without range deletions, a scan compares at least one key for each deleted row. */
     private static final long FEW_COMPARISONS = 5_000;
 
-    sealed interface Request {}
-
-    record Nothing() implements Request, Command<String, Void> {
-        @Override
-        public Void run(Entity<String> entity) {
-            return null;
-        }
-    }
-
     @TempDir
     Path directory;
 
-    private final RocksDbShard shard = new RocksDbShard(
-            EntitySchema.of(EntityType.of("rows", String.class, Request.class)),
-            "rows/0",
-            new CrossShardPoisonJobTracker());
-    private final RowStore rows = (RowStore) shard.state().queries.applied();
+    private final RocksDbShard shard = BareShards.onDisk();
+    private final RowStore rows = (RowStore) ShardAccess.rowsOf(shard);
 
     /** Gives access to this thread's counters, which all databases share. */
     private RocksDB counting;

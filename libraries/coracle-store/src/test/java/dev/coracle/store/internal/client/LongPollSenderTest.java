@@ -2,31 +2,25 @@ package dev.coracle.store.internal.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.ClientSession;
 import dev.coracle.CommandRefusedException;
-import dev.coracle.Consistency;
-import dev.coracle.Raft;
 import dev.coracle.RaftException;
 import dev.coracle.store.Event;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
-import dev.coracle.store.StoreStatus;
 import dev.coracle.store.Watch;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** The polls, watches and repeated commands of a process, with a member whose answers the test gives. */
-class LongPollSenderTest implements StoreConnection {
+class LongPollSenderTest extends StubConnection {
     private static final Span KEY = Span.of("a");
     private static final StoreResponse FULL = new StoreResponse.Refused(StoreException.Kind.OVERLOADED, "no place");
 
@@ -203,32 +197,4 @@ class LongPollSenderTest implements StoreConnection {
     public long term() {
         return term;
     }
-
-    @Override
-    public CompletableFuture<ClientSession<Request, StoreResponse>> openSession() {
-        throw new UnsupportedOperationException("this member has no sessions");
-    }
-
-    @Override
-    public CompletableFuture<StoreResponse> ask(Request.Question question, Consistency consistency, Duration timeout) {
-        throw new UnsupportedOperationException("this member serves no reads");
-    }
-
-    @Override
-    public boolean hasStopped() {
-        return false;
-    }
-
-    @Override
-    public Optional<Raft<?, ?, ?>> member() {
-        return Optional.empty();
-    }
-
-    @Override
-    public @Nullable StoreStatus localStatus() {
-        return null;
-    }
-
-    @Override
-    public void close() {}
 }

@@ -4,21 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.coracle.ClientSession;
-import dev.coracle.Consistency;
-import dev.coracle.Raft;
 import dev.coracle.store.Op;
-import dev.coracle.store.StoreStatus;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreResponse;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** The quota as a sender applies it, with a member whose answers the test gives. */
-class PendingRequestQuotaTest implements StoreConnection {
+class PendingRequestQuotaTest extends StubConnection {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final int MAX_REQUESTS = 4096;
 
@@ -74,37 +68,4 @@ class PendingRequestQuotaTest implements StoreConnection {
     public CompletableFuture<StoreResponse> propose(Request.Command command, Duration timeout) {
         return answer;
     }
-
-    @Override
-    public CompletableFuture<ClientSession<Request, StoreResponse>> openSession() {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public CompletableFuture<StoreResponse> ask(Request.Question question, Consistency consistency, Duration timeout) {
-        return answer;
-    }
-
-    @Override
-    public CompletableFuture<StoreResponse> poll(Request.Question question, Duration timeout) {
-        return answer;
-    }
-
-    @Override
-    public boolean hasStopped() {
-        return false;
-    }
-
-    @Override
-    public Optional<Raft<?, ?, ?>> member() {
-        return Optional.empty();
-    }
-
-    @Override
-    public @Nullable StoreStatus localStatus() {
-        return null;
-    }
-
-    @Override
-    public void close() {}
 }

@@ -113,13 +113,6 @@ final class RaftifyNode implements AutoCloseable {
         return answer.substring("ok ".length());
     }
 
-    /** Waits for the process to end by itself. */
-    void awaitEnd() throws InterruptedException {
-        assertThat(process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS))
-                .as("%s ends by itself", this)
-                .isTrue();
-    }
-
     /** Whether it has logged a text. */
     boolean hasLogged(String text) throws IOException {
         return Files.readString(errors).contains(text);
