@@ -340,6 +340,12 @@ final class HarnessBugs {
                     "return change.hasMajority(proven)",
                     "return change.hasMajority(change.voters())"),
             new Mutant(
+                    "a joiner votes at once",
+                    COME_AND_GO,
+                    "internal/membership/JoinTask.java",
+                    "ConfChangeType.ADD_LEARNER_NODE,",
+                    "ConfChangeType.ADD_NODE,"),
+            new Mutant(
                     "a request for a snapshot joins one that was pinned earlier",
                     KEPT,
                     "node/internal/snapshot/SnapshotSchedule.java",
@@ -456,12 +462,6 @@ final class HarnessBugs {
 
     /** No world of the first two hundred seeds shows them; whether a later one does is tried on request only. */
     static final List<Mutant> ELUSIVE = List.of(
-            new Mutant(
-                    "a joiner votes at once",
-                    COME_AND_GO,
-                    "internal/membership/JoinTask.java",
-                    "ConfChangeType.ADD_LEARNER_NODE,",
-                    "ConfChangeType.ADD_NODE,"),
             new Mutant(
                     "one of two voters is removed in one step",
                     COME_AND_GO,

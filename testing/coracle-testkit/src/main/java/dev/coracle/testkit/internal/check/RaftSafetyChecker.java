@@ -52,6 +52,9 @@ public final class RaftSafetyChecker {
     /** The ids of the members whose files a fault has damaged. */
     private final Set<Long> damaged = new HashSet<>();
 
+    /** The ids of all members that a leader's configuration has listed. */
+    private final Set<Long> listed = new HashSet<>();
+
     private long committedUpTo;
     private ConfState committedBy = ConfState.EMPTY;
 
@@ -386,6 +389,7 @@ public final class RaftSafetyChecker {
         // needs for a majority.
         onVoters(new TreeSet<>(configuration.votersOutgoing()));
         onVoters(new TreeSet<>(configuration.voters()));
+        checkNewVoters(configuration);
         if (index <= committedUpTo || configurations.isEmpty() || !copied.isEmpty()) {
             return;
         }
@@ -420,5 +424,16 @@ public final class RaftSafetyChecker {
         }
         committedUpTo = index;
         committedBy = configuration;
+    }
+
+    /** Checks that a member, unless it is a founder, has stored a part of the log before it becomes a voter. */
+    private void checkNewVoters(ConfState configuration) {
+        boolean areFounders = listed.isEmpty();
+        listed.addAll(configuration.learners());
+        for (long voter : configuration.voters()) {
+            if (listed.add(voter) && !areFounders && !hasStored(voter, 1)) {
+                violations.report(Invariant.NEW_VOTERS_STORE, "node " + voter + " becomes a voter with an empty log");
+            }
+        }
     }
 }
