@@ -1,5 +1,6 @@
 package dev.coracle.internal.client;
 
+import dev.coracle.internal.base.ProtocolErrorPhrase;
 import dev.coracle.internal.client.ClientClusterMembershipTracker.MembersReply;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.rpc.StaggeredFailoverCaller;
@@ -59,6 +60,11 @@ public final class ClientLeaderSearch {
         /** Returns whether the call to at least one address failed with the given kind of error. */
         boolean includes(CallException.Kind callKind) {
             return failures.stream().anyMatch(failure -> RpcClientUtils.is(callKind, failure));
+        }
+
+        /** Returns whether the process at any address is waiting to bootstrap or join a cluster. */
+        boolean foundWaitingProcess() {
+            return failures.stream().map(RpcClientUtils::text).anyMatch(ProtocolErrorPhrase.NOT_A_MEMBER_YET::isIn);
         }
 
         /**

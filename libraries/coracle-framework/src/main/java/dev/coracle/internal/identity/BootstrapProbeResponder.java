@@ -1,6 +1,7 @@
 package dev.coracle.internal.identity;
 
 import dev.coracle.internal.base.ApplicationKindCompatibility;
+import dev.coracle.internal.base.ProtocolErrorPhrase;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.rpc.CallKind;
@@ -121,7 +122,7 @@ final class BootstrapProbeResponder implements Admission, CallHandler, Transport
         if (kind != CallKind.PRESENCE.number()) {
             // Fail the call as a broken connection would, so that the caller retries. The caller would treat a refusal
             // as final.
-            responder.unknown("not a member yet, " + status);
+            responder.unknown(ProtocolErrorPhrase.NOT_A_MEMBER_YET.words() + ", " + status);
             return;
         }
         try {

@@ -14,6 +14,7 @@ class ProtocolErrorPhraseTest {
                         "request of kind X: ",
                         "the certificate is not that of a member",
                         "X is no member",
+                        "not a member yet",
                         "no voter is added meanwhile",
                         "without it these groups would lose their majority",
                         "the cluster at this address runs X",

@@ -62,7 +62,9 @@ final class RetriedRequest<T> {
             } catch (CompletionException e) {
                 RaftException failure = RaftException.of(e);
                 if (isFinal(failure, attempts)) {
-                    throw new IOException(subject + ": " + failure.getMessage(), failure);
+                    // The message of a wrapped IOException would begin with the name of its class.
+                    Throwable reason = e.getCause() instanceof IOException io ? io : failure;
+                    throw new IOException(subject + ": " + reason.getMessage(), failure);
                 }
                 attempt = sender.get();
             }
