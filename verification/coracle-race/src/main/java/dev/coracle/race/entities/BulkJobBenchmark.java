@@ -4,9 +4,7 @@ import static dev.coracle.race.BenchmarkReportPrinter.format;
 import static dev.coracle.race.BenchmarkReportPrinter.text;
 
 import dev.coracle.RaftHost;
-import dev.coracle.entities.Command;
 import dev.coracle.entities.Entities;
-import dev.coracle.entities.Entity;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.Page;
 import dev.coracle.race.AeronIdleStrategy;
@@ -35,21 +33,17 @@ record BulkJobBenchmark(BenchmarkProcessManager trials, int count) {
     private static final int CITIES = 100;
     private static final int PAGE = 1000;
 
-    record Customer(long cents, String city, String owner) {}
-
-    sealed interface Request {}
-
-    /** A type needs a command, although no job sends one. */
-    record Delete() implements Request, Command<Customer, Boolean> {
-        @Override
-        public Boolean run(Entity<Customer> customer) {
-            customer.delete();
-            return true;
+    record Customer(long cents, String city, String owner) {
+        Customer plus(long amount) {
+            return new Customer(cents + amount, city, owner);
         }
     }
 
-    private static final EntityType<Customer> TYPE =
-            EntityType.of("customers", Customer.class, Request.class).index("city");
+    sealed interface Request permits EffectJob.Begin, EffectJob.Finish {}
+
+    static final EntityType<Customer> TYPE = EntityType.of("customers", Customer.class, Request.class)
+            .index("city")
+            .task(EffectJob.CHECK);
 
     private enum Job {
         IMPORT,
@@ -88,31 +82,43 @@ record BulkJobBenchmark(BenchmarkProcessManager trials, int count) {
         out.flush();
         double[][] entities = new double[Job.values().length][turns];
         double[][] peer = new double[Job.values().length][turns];
+        double[][] effects = new double[EffectJob.values().length][turns];
         for (int turn = 0; turn < turns; turn++) {
             if (postgres != null) {
                 timePostgres(postgres, peer, turn);
             }
-            timeEntities(entities, turn);
+            timeEntities(entities, effects, turn);
         }
         for (Job job : Job.values()) {
             MedianAndRange own = MedianAndRange.of(entities[job.ordinal()]);
             double other = MedianAndRange.of(peer[job.ordinal()]).median();
-            out.println(format(
-                            "seconds for the %s; entities: %s",
-                            job.name().toLowerCase(Locale.ROOT).replace('_', ' '), text("%.2f", own))
+            out.println(format("seconds for the %s; entities: %s", nameOf(job), text("%.2f", own))
                     + (postgres == null ? "" : format("; PostgreSQL: %.3f; ratio %.1f", other, own.median() / other)));
+        }
+        double plain = MedianAndRange.of(effects[EffectJob.NO_EFFECT.ordinal()]).median();
+        for (EffectJob job : EffectJob.values()) {
+            MedianAndRange own = MedianAndRange.of(effects[job.ordinal()]);
+            out.println(format(
+                    "seconds for %,d commands with %s: %s; ratio %.1f",
+                    EffectJob.commands(count), nameOf(job), text("%.2f", own), own.median() / plain));
         }
         out.flush();
     }
 
-    private void timeEntities(double[][] seconds, int turn)
+    private static String nameOf(Enum<?> job) {
+        return job.name().toLowerCase(Locale.ROOT).replace('_', ' ');
+    }
+
+    private void timeEntities(double[][] seconds, double[][] effects, int turn)
             throws IOException, InterruptedException, BenchmarkFailedException {
         BenchmarkClusterConfig site = trials.newSite(ClusterTimeoutSettings.USUAL, AeronIdleStrategy.YIELD);
         Path folder = site.folder();
         Path input = write(
                 folder, "{\"key\":\"a%1$s\",\"state\":{\"cents\":%1$s,\"city\":\"city%2$s\",\"owner\":\"owner%1$s\"}}");
         List<RaftHost> hosts = EntityBenchmarkHostMain.start(
-                List.of(0, 1, 2), site, () -> TYPE.addTo(RaftHost.builder(), EntityBenchmarkHostMain.SHARDS));
+                List.of(0, 1, 2),
+                site,
+                () -> EffectJob.addHandlers(TYPE.addTo(RaftHost.builder(), EntityBenchmarkHostMain.SHARDS)));
         try {
             Entities<Customer> customers = Entities.of(hosts.get(0), TYPE);
             time(SEQUENCE, seconds, turn, job -> {
@@ -125,6 +131,11 @@ record BulkJobBenchmark(BenchmarkProcessManager trials, int count) {
                     case BACKUP -> coracle(site, folder.resolve("backup"), "cluster", "backup");
                 }
             });
+            // Warm up, because a slow baseline would flatter the other jobs.
+            var unused = EffectJob.NO_EFFECT.time(customers, count);
+            for (EffectJob job : EffectJob.values()) {
+                effects[job.ordinal()][turn] = job.time(customers, count);
+            }
         } finally {
             hosts.forEach(RaftHost::close);
             trials.discard(List.of(), site);

@@ -47,8 +47,8 @@ public final class EntityBenchmarkCommand implements Callable<Integer> {
             paramLabel = "PART",
             description = "deposits: beside a hand-written machine, and all to one account. scale: rate and heap with"
                     + " 20 times the accounts, each with a timer and a key, beside twice the accounts. tasks: completed tasks a"
-                    + " second, beside plain deposits. jobs: seconds for an import, an export, lists, searches and a backup,"
-                    + " on hosts in this process. Default: all.")
+                    + " second, beside plain deposits. jobs: seconds for an import, an export, lists, searches, a backup"
+                    + " and commands with effects, on hosts in this process. Default: all.")
     private List<Part> parts = List.of(Part.values());
 
     @Option(
