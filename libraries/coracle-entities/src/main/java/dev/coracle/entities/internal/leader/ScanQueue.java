@@ -24,14 +24,8 @@ import org.jspecify.annotations.Nullable;
  * that have run the most steps are <em>active</em> and take turns.
  */
 public final class ScanQueue {
-    /** Limits a pause, so that waiting steps get a response before their timeout. */
-    private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
-
     /** Steps run back to back for this long. Each return to the applier has its own delay, but commands wait meanwhile. */
     private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
-
-    /** Commands count as running for this long after a batch. */
-    private static final long BUSY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private record Step(
             FieldSearch search,
@@ -56,8 +50,6 @@ public final class ScanQueue {
 
     private final ScanCapacity capacity = ScanCapacity.ofShard();
     private long lastNumber;
-    private long busyUntilNanos;
-    private long seenBatches;
 
     /**
      * Creates an empty queue.
@@ -75,7 +67,6 @@ public final class ScanQueue {
         this.budget = budget;
         this.runner = runner;
         this.advice = advice;
-        busyUntilNanos = environment.nanoTime();
     }
 
     /**
@@ -103,8 +94,8 @@ public final class ScanQueue {
     }
 
     private void runSlice() {
-        budget.scanning.add(this);
         long beginNanos = environment.nanoTime();
+        budget.begin(beginNanos);
         try {
             // The count ends the slice in a simulation, where steps take no time.
             int count = 0;
@@ -116,16 +107,8 @@ public final class ScanQueue {
             }
             take(step -> beginNanos - step.sinceNanos >= step.timeoutNanos / 2).forEach(ScanQueue::postpone);
         } finally {
-            environment.schedule(this::endPause, pauseAfter(beginNanos));
+            environment.schedule(this::endPause, budget.end(beginNanos, environment.nanoTime()));
         }
-    }
-
-    private long pauseAfter(long beginNanos) {
-        long nowNanos = environment.nanoTime();
-        long batches = budget.batches.sum();
-        busyUntilNanos = batches == seenBatches ? busyUntilNanos : nowNanos + BUSY_NANOS;
-        seenBatches = batches;
-        return Math.min(MAX_PAUSE_NANOS, budget.pauseNanos(nowNanos - beginNanos, busyUntilNanos - nowNanos > 0));
     }
 
     /** Responds without progress. The caller then sends the same step again, with a new timeout. */
@@ -162,7 +145,6 @@ public final class ScanQueue {
         synchronized (this) {
             if (steps.isEmpty()) {
                 isRunning = false;
-                budget.scanning.remove(this);
                 return;
             }
         }
@@ -193,7 +175,6 @@ public final class ScanQueue {
 
     /** Makes the callers of all queued steps retry. Called when the rows are closed. */
     public void clear() {
-        budget.scanning.remove(this);
         take(step -> true)
                 .forEach(step -> step.response.completeExceptionally(
                         new DecidingStateMachine.DeferredQueryException("the replica was closed during the search")));

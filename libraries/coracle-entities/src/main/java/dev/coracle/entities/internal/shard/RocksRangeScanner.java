@@ -56,6 +56,9 @@ final class RocksRangeScanner {
     /** The caller must report each new row to this cache. */
     final EmptyRangeCache knownEmpty = new EmptyRangeCache();
 
+    /** Receives each key and value that fits, because native code is slow to allocate an array. */
+    private final byte[] buffer = new byte[256];
+
     private long skippedSinceFlush;
 
     /**
@@ -82,7 +85,7 @@ final class RocksRangeScanner {
             long counted = counters.getInternalDeleteSkippedCount();
             do {
                 byte[] previous = key;
-                key = step(rows, previous == null, descending) ? rows.key() : null;
+                key = step(rows, previous == null, descending) ? keyOf(rows) : null;
                 long tombstones = counters.getInternalDeleteSkippedCount() - counted;
                 counted += tombstones;
                 if (tombstones >= MIN_PER_RANGE) {
@@ -96,7 +99,7 @@ final class RocksRangeScanner {
                     }
                     skipped += tombstones;
                 }
-            } while (key != null && visitor.test(key, rows.value()));
+            } while (key != null && visitor.test(key, valueOf(rows)));
         }
         if (skipped < SLOW_SCAN) {
             return List.of();
@@ -107,6 +110,16 @@ final class RocksRangeScanner {
         }
         skippedSinceFlush = 0;
         return empty;
+    }
+
+    private byte[] keyOf(RocksIterator row) {
+        int length = row.key(buffer);
+        return length <= buffer.length ? Arrays.copyOf(buffer, length) : row.key();
+    }
+
+    private byte[] valueOf(RocksIterator row) {
+        int length = row.value(buffer);
+        return length <= buffer.length ? Arrays.copyOf(buffer, length) : row.value();
     }
 
     /**

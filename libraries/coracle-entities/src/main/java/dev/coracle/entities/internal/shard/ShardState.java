@@ -184,7 +184,7 @@ public final class ShardState {
             }
         }
         hostSuspects.note(group, batch.progress());
-        scanBudget.batches.increment();
+        scanBudget.onBatch(environment.nanoTime());
         tasks.onApplied(batch);
         indexes.onApplied(batch);
         changes.onApplied(batch);

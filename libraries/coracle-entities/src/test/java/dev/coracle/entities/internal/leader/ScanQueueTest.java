@@ -57,7 +57,9 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
                 search -> {
                     nowNanos += stepNanos;
                     workNanos += stepNanos;
-                    budget.batches.add(hasCommands ? 1 : 0);
+                    if (hasCommands) {
+                        budget.onBatch(nowNanos);
+                    }
                     boolean isLast = Integer.parseInt(search.after()) + 1 == search.limit();
                     return ShardResponse.ofValue(FieldSearch.Candidates.CODEC.encode(
                             new FieldSearch.Candidates(List.of(), isLast ? null : "next", List.of())));
@@ -103,7 +105,6 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
             event.task.run();
         }
         assertThat(finished + failures.size()).isEqualTo(started);
-        assertThat(budget.scanning).isEmpty();
     }
 
     @ParameterizedTest
@@ -141,6 +142,38 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
         }
         drain();
         assertThat(failures).isEmpty();
+    }
+
+    @Test
+    void anInterruptedStepDelaysAScanOfManyShardsOnlyByItsOwnTime() {
+        hasCommands = false;
+        IntStream.range(0, 32).forEach(replica -> scan(newQueue(), 4, 0));
+        schedule(
+                () -> {
+                    stepNanos = 20 * MILLI;
+                    started++;
+                    step(newQueue(), 0, 2);
+                    stepNanos = MILLI;
+                },
+                0);
+        drain();
+        assertThat(nowNanos).isLessThan(workNanos + 10 * MILLI);
+    }
+
+    @Test
+    void stepsThatWaitForAProcessorAreNotCharged() {
+        IntStream.range(0, 32).forEach(replica -> budget.begin(0));
+        assertThat(IntStream.range(0, 32).map(replica -> (int) (budget.end(0, 16 * MILLI) / MILLI)))
+                .containsOnly(16);
+    }
+
+    @Test
+    void earlierCommandsDoNotSlowAScan() {
+        budget.onBatch(0);
+        hasCommands = false;
+        scan(newQueue(), 1, SECOND);
+        drain();
+        assertThat(nowNanos).isEqualTo(SECOND + MILLI);
     }
 
     @Test
@@ -242,7 +275,6 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
 
         assertThat(queued).isCompletedExceptionally();
         assertThat(EntityReadCounters.QUEUED_SCANS.sum()).isEqualTo(before);
-        assertThat(budget.scanning).isEmpty();
     }
 
     @Override
