@@ -211,6 +211,11 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
          */
         boolean isOver();
 
+        /** Returns the time since this turn began, for work that needs another time limit than {@link #isOver}. */
+        default long elapsedNanos() {
+            return 0;
+        }
+
         /**
          * Returns true if the state machine must not fire timers or process received messages in this batch. There are
          * two possible reasons: this member is about to transfer its leadership, or the group was restored under

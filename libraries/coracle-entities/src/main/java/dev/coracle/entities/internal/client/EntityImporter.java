@@ -163,17 +163,23 @@ public final class EntityImporter {
     }
 
     private void prepareShards(ExportLine.@Nullable Header header, LongConsumer progress) throws IOException {
+        List<ExportImportRequest.Step> first =
+                RetriedRequest.awaitAll(before.size(), shard -> clear(shard, RowKeys.all(RowKeys.OWNED)));
         for (int shard = 0; shard < before.size(); shard++) {
-            for (byte[] cursor = RowKeys.all(RowKeys.OWNED); cursor.length > 0; progress.accept(0)) {
-                cursor = shards.step(shard, new ExportImportRequest.ClearImport(runId, cursor))
-                        .await()
-                        .cursor();
-            }
-            for (String commandClass : header == null ? List.<String>of() : header.paused()) {
-                shards.send(shard, new ShardRequest.Pause(commandClass), classes -> classes)
-                        .await();
+            progress.accept(0);
+            for (byte[] cursor = first.get(shard).cursor(); cursor.length > 0; progress.accept(0)) {
+                cursor = clear(shard, cursor).await().cursor();
             }
         }
+        for (String commandClass : header == null ? List.<String>of() : header.paused()) {
+            var unused = RetriedRequest.awaitAll(
+                    before.size(),
+                    shard -> shards.send(shard, new ShardRequest.Pause(commandClass), classes -> classes));
+        }
+    }
+
+    private RetriedRequest<ExportImportRequest.Step> clear(int shard, byte[] cursor) {
+        return shards.step(shard, new ExportImportRequest.ClearImport(runId, cursor));
     }
 
     /** Sends the rest of the file to the shards, and returns the number of its items. */

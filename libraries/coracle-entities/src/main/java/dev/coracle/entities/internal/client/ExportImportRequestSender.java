@@ -9,9 +9,12 @@ import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import dev.coracle.internal.extension.DecidingStateMachine.Mode;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 
 /** Sends {@link ExportImportRequest}s to the shards of one entity type. */
 public record ExportImportRequestSender(String type, EntityShardRouter router) {
@@ -44,17 +47,25 @@ public record ExportImportRequestSender(String type, EntityShardRouter router) {
     }
 
     /**
-     * Applies {@code change} to each shard's fence (its freeze and import state), beginning with shard 0. Fails if a
-     * fence to be changed no longer matches {@code expected}.
+     * Applies {@code change} to each shard's fence (its freeze and import state): first to that of shard 0, and then
+     * to the others concurrently. Fails if a fence to be changed no longer matches {@code expected}.
      */
     void changeFences(List<Status> expected, UnaryOperator<ShardFence> change) throws IOException {
-        for (int shard = 0; shard < expected.size(); shard++) {
+        changeFences(expected, change, IntStream.of(0));
+        changeFences(expected, change, IntStream.range(1, expected.size()));
+    }
+
+    private void changeFences(List<Status> expected, UnaryOperator<ShardFence> change, IntStream shards)
+            throws IOException {
+        List<Supplier<RetriedRequest<byte[]>>> requests = new ArrayList<>();
+        shards.forEach(shard -> {
             ShardFence before = expected.get(shard).fence();
             ShardFence after = change.apply(before);
             if (!after.equals(before)) {
-                send(shard, new ExportImportRequest.SetFence(before, after), empty -> empty)
-                        .await();
+                requests.add(() -> send(shard, new ExportImportRequest.SetFence(before, after), empty -> empty));
             }
-        }
+        });
+        var unused =
+                RetriedRequest.awaitAll(requests.size(), i -> requests.get(i).get());
     }
 }

@@ -25,15 +25,24 @@ final class RetriedRequest<T> {
         attempt = sender.get();
     }
 
-    /** Sends one request to each of a number of shards concurrently, and returns the responses. */
+    /**
+     * Sends one request to each of a number of shards concurrently, and returns the responses. After a failure, lets
+     * the other attempts end before it throws, so that they do not overlap with the caller's next requests.
+     */
     static <T> List<T> awaitAll(int shards, IntFunction<RetriedRequest<T>> request) throws IOException {
         List<RetriedRequest<T>> sent = new ArrayList<>();
         for (int shard = 0; shard < shards; shard++) {
             sent.add(request.apply(shard));
         }
         List<T> responses = new ArrayList<>();
-        for (RetriedRequest<T> each : sent) {
-            responses.add(each.await());
+        try {
+            for (RetriedRequest<T> each : sent) {
+                responses.add(each.await());
+            }
+        } catch (IOException e) {
+            sent.forEach(
+                    each -> each.attempt.handle((response, failure) -> true).join());
+            throw e;
         }
         return responses;
     }

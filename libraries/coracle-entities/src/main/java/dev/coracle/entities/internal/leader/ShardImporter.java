@@ -24,6 +24,7 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +36,12 @@ final class ShardImporter {
      */
     private static final List<Byte> CLEARED =
             List.of(RowKeys.OWNED, RowKeys.STATE, RowKeys.PARKED, RowKeys.WAITING, RowKeys.CHORES);
+
+    /**
+     * The time limit for storing items. It exceeds that of other batches, because no command waits for an importing
+     * shard, and because the client must send the remaining items again.
+     */
+    private static final long STORE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private static final int ROWS_PER_CLEAR = 2048;
     private static final int MAX_REASON_CHARS = 2 * EntityStringValidator.MAX_REASON_CHARS;
@@ -107,7 +114,8 @@ final class ShardImporter {
         try {
             for (boolean hasRoom = true; hasRoom && stored < first + items.size(); stored++) {
                 store(ExportLine.CODEC.decode(items.get(Math.toIntExact(stored - first))));
-                boolean isLate = stored - run.items() >= ShardExportImportHandler.MIN_STEP_ITEMS && turn.isOver();
+                boolean isLate = stored - run.items() >= ShardExportImportHandler.MIN_STEP_ITEMS
+                        && turn.elapsedNanos() >= STORE_NANOS;
                 hasRoom = batch.bytes() < Batch.FULL_BYTES && !isLate;
             }
         } catch (IllegalArgumentException e) {
