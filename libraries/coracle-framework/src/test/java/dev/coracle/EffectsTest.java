@@ -291,6 +291,34 @@ class EffectsTest {
     }
 
     @Test
+    void noEffectIsDroppedOnceAllMembersAreUpgraded() throws Exception {
+        var first = start(builder("a", new Journal()));
+        var second = start(builder("b", new Journal()).join(first.raftAddress()).learner(true));
+        first.propose("emit early").join();
+        first.close();
+        var leader = start(upgraded("a", first.raftAddress()));
+        leader.propose("emit mixed").join();
+
+        // The leader stays in office, because the other member is a learner.
+        second.close();
+        start(upgraded("b", second.raftAddress()));
+        until("the upgrade", () -> leader.lowestApplicationVersion() == 2);
+        leader.propose("emit a").join();
+        leader.propose("emit b").join();
+
+        until("the last event", () -> values().contains("b"));
+        assertThat(values()).containsExactly("a", "b");
+    }
+
+    private RaftBuilder<String, Long, Scripted> upgraded(String name, String address) {
+        return builder(name, new Scripted())
+                .raftAddress(address)
+                .applicationVersion(2)
+                .effectsSince(2)
+                .publisher(Scripted.NEWS, collector);
+    }
+
+    @Test
     void aKeyGivesTheFirstOutcomeToEveryKindOfCaller() throws Exception {
         var raft = start(builder("a", new Scripted()).maxEffectBytes(600));
         try (RaftClient<String, Long> client = RaftClient.builder(Codec.utf8(), Codec.int64())
