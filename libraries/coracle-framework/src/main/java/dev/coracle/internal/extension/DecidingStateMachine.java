@@ -196,6 +196,9 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
         /** Returns the Raft term in which this member is the leader. */
         long term();
 
+        /** Returns the random number that identifies the group. A restore keeps it, except under another name. */
+        long source();
+
         /**
          * Returns the wall-clock time at which the leader started to process this batch of requests. The time comes
          * from the leader's clock, which is compared with the other members' clocks to guard against a wrong setting.

@@ -8,6 +8,7 @@ import dev.coracle.entities.internal.rule.CommandChangeBuffer;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
 import dev.coracle.internal.extension.DecidingStateMachine;
+import java.util.HexFormat;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -167,6 +168,7 @@ record TimerAndMessageRunner(
 
     private Outcome maybeRun(PendingTimerOrMessage job) {
         CommandChangeBuffer changes = new CommandChangeBuffer(batch);
+        byte[] timerRow = job.timerRow();
         RequestFailureReason problem = handlers.run(
                         new EntityHandlerRunner.Order(
                                 job.key(),
@@ -174,7 +176,8 @@ record TimerAndMessageRunner(
                                 false,
                                 false,
                                 job.refundReason(),
-                                turn::requiredApplicationVersion),
+                                turn::requiredApplicationVersion,
+                                timerRow == null ? null : () -> identityOf(timerRow)),
                         changes)
                 .problem();
         Class<?> service = changes.scope.awaitedService();
@@ -197,6 +200,15 @@ record TimerAndMessageRunner(
             jobs.park(job, problem.toString());
         }
         return Outcome.FINISHED;
+    }
+
+    /**
+     * Identifies a timer among those of all clusters. Its ID is not enough, because a restored shard assigns the lost IDs
+     * again. The due time comes from the timer's own row, because that of a parked job is the time of its retry.
+     */
+    private String identityOf(byte[] timerRow) {
+        PendingTimerOrMessage timer = Objects.requireNonNull(jobs.at(timerRow));
+        return turn.source() + "/" + HexFormat.of().formatHex(timerRow) + "/" + timer.id() + "/" + timer.dueMillis();
     }
 
     private boolean maybeRefuse(PendingTimerOrMessage job, RequestFailureReason reason) {

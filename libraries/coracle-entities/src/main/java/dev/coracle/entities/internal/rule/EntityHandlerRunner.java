@@ -41,6 +41,7 @@ public final class EntityHandlerRunner<S> {
      * An encoded command that is to be run on the entity with the given key.
      *
      * @param hasCaller false if the command comes from a timer or a message, because its result is then discarded
+     * @param timer supplies a text that identifies the command's timer, also after a restore; null for other commands
      */
     public record Order(
             String key,
@@ -48,7 +49,8 @@ public final class EntityHandlerRunner<S> {
             boolean hasCaller,
             boolean keepsResult,
             @Nullable RequestFailureReason refundReason,
-            IntSupplier requiredVersion) {}
+            IntSupplier requiredVersion,
+            @Nullable Supplier<String> timer) {}
 
     private final EntitySchema<S> schema;
     private final ShardSchemas schemas;
