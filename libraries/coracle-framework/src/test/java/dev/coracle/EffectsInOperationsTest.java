@@ -280,6 +280,34 @@ class EffectsInOperationsTest {
     }
 
     @Test
+    void aDeletionReturnsNoMessageThatTheGroupHasApplied() throws Exception {
+        pay("buyer", "shop");
+        Scripted.gate = new CompletableFuture<>();
+        try {
+            // The buyer stops after the shop has taken the message, and before the shop acknowledges it.
+            propose("buyer", "send shop - wait");
+            until("the delivery", () -> Scripted.gate.getNumberOfDependents() > 0);
+            hosts.get(1).replica("buyer").orElseThrow().close();
+        } finally {
+            Scripted.gate.complete(true);
+        }
+        until("the message", () -> count("shop", "wait") == 1);
+
+        try (HostClient impatient = open(1, Duration.ofSeconds(4))) {
+            assertThat(impatient
+                            .delete("shop")
+                            .handle((result, failure) -> String.valueOf(failure))
+                            .join())
+                    .contains("could be returned to [buyer]");
+        }
+        hosts.get(1).restart("buyer").join();
+        assertThat(client.deleteAndReport("shop").join().lines()).isEmpty();
+        assertThat(status("buyer").backlogs()).isEmpty();
+        assertThat(status("buyer").returned()).isZero();
+        assertThat(status("buyer").timers()).isZero();
+    }
+
+    @Test
     void aDeletionSaysWhatCannotLeave() throws IOException {
         propose("buyer", "other stuck;after t 9000000 never");
         client.restore(backup().get().only("buyer").replacing());

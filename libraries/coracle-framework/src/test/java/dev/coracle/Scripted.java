@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 
@@ -21,6 +22,9 @@ class Scripted implements ActiveStateMachine<String, Long>, QueryableStateMachin
     static final Topic<String> OTHER = Topic.of("other", Codec.utf8());
     static final GroupType<String, Long, Scripted> TYPE =
             GroupType.of("scripted", group -> new Scripted(), Codec.utf8(), Codec.int64());
+
+    /** What the step {@code wait} waits for. */
+    static volatile CompletableFuture<Boolean> gate = CompletableFuture.completedFuture(true);
 
     final List<String> applied = new CopyOnWriteArrayList<>();
 
@@ -46,6 +50,7 @@ class Scripted implements ActiveStateMachine<String, Long>, QueryableStateMachin
                                     ? TYPE.recipient(words[1])
                                     : TYPE.recipient(words[1]).of(words[2]),
                             words[3]);
+                case "wait" -> gate.join();
                 case "refuse" -> throw new CommandRefusedException("not after " + applied.size());
                 case "drop" -> throw new CommandRefusedException("drop");
                 case "crash" -> throw new IllegalStateException("a bug");

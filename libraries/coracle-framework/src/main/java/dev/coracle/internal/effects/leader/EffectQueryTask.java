@@ -81,6 +81,20 @@ public record EffectQueryTask<T>(
     private static final Question<Long> RETURN_COUNT =
             new Question<>(5, (state, task) -> state.countReturns(task.name), EVENT_COUNT.writer, EVENT_COUNT.reader);
 
+    private static final Question<List<String>> PEERS = new Question<>(
+            6,
+            (state, task) -> state.recipients(),
+            (names, out) -> {
+                out.int32(names.size());
+                names.forEach(out::text);
+            },
+            EffectQueryTask::readNames);
+
+    /** Creates a query for the names of the groups and shard sets with which a group exchanges messages. */
+    public static EffectQueryTask<List<String>> peers() {
+        return new EffectQueryTask<>(PEERS, "", EffectId.NONE, null);
+    }
+
     public static EffectQueryTask<Long> returnsTo(String sender) {
         return new EffectQueryTask<>(RETURN_COUNT, sender, EffectId.NONE, null);
     }
@@ -105,7 +119,7 @@ public record EffectQueryTask<T>(
 
     public static EffectQueryTask<?> read(ByteReader in, EffectState state) throws MalformedException {
         int number = in.int8("question");
-        for (Question<?> known : List.of(POSITIONS, RECEIPT, EVENT_COUNT, TIMERS, RETURN_COUNT)) {
+        for (Question<?> known : List.of(POSITIONS, RECEIPT, EVENT_COUNT, TIMERS, RETURN_COUNT, PEERS)) {
             if (known.number == number) {
                 return new EffectQueryTask<>(known, in.text("name"), PendingEffect.readId(in), state);
             }
@@ -154,6 +168,14 @@ public record EffectQueryTask<T>(
     @Override
     public T readResult(ByteReader in) throws MalformedException {
         return question.reader.read(in);
+    }
+
+    private static List<String> readNames(ByteReader in) throws MalformedException {
+        List<String> names = new ArrayList<>();
+        for (int left = in.count("names", 1); left > 0; left--) {
+            names.add(in.text("name"));
+        }
+        return names;
     }
 
     private static List<PendingTimer> listTimers(EffectState state, EffectQueryTask<?> task) {
