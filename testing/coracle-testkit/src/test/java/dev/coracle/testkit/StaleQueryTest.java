@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the stale queries of clients in situations that the random simulations do not create. */
@@ -90,6 +91,62 @@ class StaleQueryTest {
             }
             assertThat(chosen.stream().distinct()).hasSize(3);
         }
+    }
+
+    @Test
+    @Tag("slow")
+    void clientsSpreadAgainAfterARollingRestart() {
+        try (var cluster = start()) {
+            List<RaftClient<Amount, Amount>> clients = staleClients(cluster);
+            for (int host = 0; host < 3; host++) {
+                cluster.close(host);
+                poll(cluster, clients, 3);
+                cluster.startFirst(host, 3);
+                poll(cluster, clients, 3);
+            }
+            assertThat(servingMembers(clients)).hasSizeLessThan(3);
+            poll(cluster, clients, 320);
+            assertThat(servingMembers(clients)).hasSize(3);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void noClientLeavesAHealthyMemberForOneWithoutALeader() {
+        try (var cluster = start()) {
+            List<RaftClient<Amount, Amount>> clients = staleClients(cluster);
+            for (int host = 1; host < 3; host++) {
+                cluster.cut(0, host);
+                cluster.cut(host, 0);
+            }
+            poll(cluster, clients, 10);
+            served.clear();
+            poll(cluster, clients, 320);
+            assertThat(served.stream().distinct()).hasSize(2);
+        }
+    }
+
+    private static List<RaftClient<Amount, Amount>> staleClients(SimulatedCluster<Amount, Amount> cluster) {
+        return IntStream.range(0, 12)
+                .mapToObj(client -> cluster.openClient().withConsistency(Consistency.STALE))
+                .toList();
+    }
+
+    /** Lets each client send a query every second, and ignores the outcomes. */
+    private static void poll(
+            SimulatedCluster<Amount, Amount> cluster, List<RaftClient<Amount, Amount>> clients, int seconds) {
+        for (int second = 0; second < seconds; second++) {
+            for (RaftClient<Amount, Amount> client : clients) {
+                var unused = client.query(NONE);
+                cluster.run(Duration.ofSeconds(1).dividedBy(clients.size()));
+            }
+        }
+    }
+
+    private List<Sum> servingMembers(List<RaftClient<Amount, Amount>> clients) {
+        served.clear();
+        clients.forEach(client -> client.query(NONE).join());
+        return served.stream().distinct().toList();
     }
 
     @Test

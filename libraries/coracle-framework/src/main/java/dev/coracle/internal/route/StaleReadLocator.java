@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses the member that serves a client's stale queries. That is the replica in this process, if there is one.
- * Otherwise, the client stays with a random member for as long as that member keeps up with a leader. If every member
- * declines, a query goes to the leader as a linearizable one. Thread-safe.
+ * Otherwise, the client stays with a random member while that member keeps up with a leader, but only for a few
+ * minutes, so that a restarted member gets clients again. If every member declines, a query goes to the leader as a
+ * linearizable one. Thread-safe.
  */
 final class StaleReadLocator implements LeaderLocator {
     /** How long a choice lasts before it is reviewed. */
@@ -26,6 +27,11 @@ final class StaleReadLocator implements LeaderLocator {
 
     /** How long a member is avoided after it has declined a query. */
     private static final long DECLINED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /** The bounds of the random time after which a client leaves a healthy member. */
+    private static final long MIN_STAY_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private static final long MAX_STAY_NANOS = TimeUnit.MINUTES.toNanos(5);
 
     private final LeaderLocator leaders;
     private final RequestClockAndTimeouts sender;
@@ -62,7 +68,10 @@ final class StaleReadLocator implements LeaderLocator {
         }
         RequestTargetMember target = choose(replicas, usable, nowNanos);
         if (target != null) {
-            Choice next = new Choice(target, nowNanos);
+            long leaveNanos = usable != null && usable.target.equals(target)
+                    ? usable.leaveNanos
+                    : nowNanos + new SplittableRandom(nowNanos).split().nextLong(MIN_STAY_NANOS, MAX_STAY_NANOS);
+            Choice next = new Choice(target, nowNanos, leaveNanos);
             current = next;
             return next;
         } else if (replicas.stream().anyMatch(replica -> isCandidate(replica, nowNanos))) {
@@ -80,13 +89,24 @@ final class StaleReadLocator implements LeaderLocator {
             }
         }
         if (last != null && last.keepsUp) {
-            return last.target;
+            if (nowNanos - last.leaveNanos < 0) {
+                return last.target;
+            }
+            // Never exchange a healthy member for an isolated one, whose state may be much older.
+            replicas = replicas.stream()
+                    .filter(replica -> isUsable(replica, nowNanos) && reportsLeader(replica))
+                    .toList();
         }
         RequestTargetMember previous = last == null ? null : last.target;
         List<RequestTargetMember> others = replicas.stream()
                 .filter(replica -> !replica.equals(previous) && isUsable(replica, nowNanos))
                 .toList();
         return others.isEmpty() ? previous : others.get(new SplittableRandom(nowNanos).nextInt(others.size()));
+    }
+
+    private static boolean reportsLeader(RequestTargetMember replica) {
+        RequestTargetMember.Report ping = replica.peer.root().report;
+        return ping != null && ping.list().leader() != RawNode.NONE;
     }
 
     private static boolean isCandidate(RequestTargetMember replica, long nowNanos) {
@@ -102,13 +122,15 @@ final class StaleReadLocator implements LeaderLocator {
     private final class Choice implements RequestDestination {
         final RequestTargetMember target;
         final long sinceNanos;
+        final long leaveNanos;
 
         /** Whether the member's last response named a leader with which it keeps up. */
         volatile boolean keepsUp;
 
-        Choice(RequestTargetMember target, long sinceNanos) {
+        Choice(RequestTargetMember target, long sinceNanos, long leaveNanos) {
             this.target = target;
             this.sinceNanos = sinceNanos;
+            this.leaveNanos = leaveNanos;
         }
 
         @Override
