@@ -122,7 +122,7 @@ public final class GrpcTransport implements Transport {
         outgoing = new OutgoingSnapshots(config.maxOutgoingSnapshots);
         outgoingResources = newTransferResources();
         try {
-            dialer = new Dialer(config.channelCredentials, threads, config.maxFrameBytes, config.maxConnections);
+            dialer = new Dialer(config.channelCredentials, threads, config.maxFrameBytes, RpcClient.MAX_CONNECTIONS);
             server = new TransportServer(
                     config, identity.listenAddress, threads, newTransferResources(), groups, admission, streams);
         } catch (RuntimeException e) {

@@ -65,12 +65,6 @@ public final class GrpcTransportConfig implements Cloneable {
             return this;
         }
 
-        /** Sets the ID of the Raft group whose messages the transport carries. The default is 0. */
-        public Builder group(long value) {
-            settings.group = value;
-            return this;
-        }
-
         /**
          * Sets whether this node is a multi-group host, which lets further Raft groups
          * {@linkplain GrpcTransport#attach share its transport}. The default is false. A host must have an ID below
@@ -190,12 +184,6 @@ public final class GrpcTransportConfig implements Cloneable {
             return this;
         }
 
-        /** Sets the maximum number of messages queued for one peer. Must be positive. The default is 65,536. */
-        public Builder maxQueueMessages(int value) {
-            settings.maxQueueMessages(value);
-            return this;
-        }
-
         /**
          * Sets the size of the chunks in which a snapshot is sent, in bytes. Must be positive. The default is 256 KiB.
          */
@@ -260,15 +248,6 @@ public final class GrpcTransportConfig implements Cloneable {
          */
         public Builder maxCalls(int value) {
             settings.maxCalls = positive(value, "maxCalls");
-            return this;
-        }
-
-        /**
-         * Sets the maximum number of addresses to which an outgoing connection is kept open. Must be positive. The
-         * default is 256.
-         */
-        public Builder maxConnections(int value) {
-            settings.maxConnections = positive(value, "maxConnections");
             return this;
         }
 

@@ -59,7 +59,6 @@ public final class GrpcSettings extends TransportSettings {
     public int maxOutgoingSnapshots = DEFAULT_MAX_SNAPSHOTS;
     public long snapshotBytesPerSecond = DEFAULT_SNAPSHOT_BYTES_PER_SECOND;
     public int maxCalls = DEFAULT_MAX_CALLS;
-    public int maxConnections = 256;
     public int maxIncomingConnections =
             (int) Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_CONNECTION);
     public ReplyMemoryLimiter replyBudget = ReplyMemoryLimiter.PROCESS;
@@ -86,7 +85,6 @@ public final class GrpcSettings extends TransportSettings {
                 "must be 0, for no limit, or at least chunkBytes " + chunkBytes);
         if (host) {
             require(id == nodeOf(id), "id", id, "must be below 2^32 on a host");
-            require(group == 0, "group", group, "must be 0 on a host, whose other groups are attached");
             require(dialect == Dialect.NATIVE, "dialect", dialect, "must be NATIVE on a host");
         }
     }
