@@ -2,6 +2,7 @@ package dev.coracle.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assumptions.abort;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.coracle.BackupSummary;
@@ -94,9 +95,7 @@ class ServiceYearLongTest {
     @Test
     void usersLoseNothingAndSeeNoUndocumentedFailure() throws Exception {
         DrillLoad.log("seed %d, %d entities, logs in %s", SEED, ENTITIES, folder);
-        List<String> releases = Files.readAllLines(ROOT.resolve(".ci/releases"));
-        Path jars = Path.of(System.getProperty("coracle.shared", "."), "released", releases.get(releases.size() - 1));
-        assumeTrue(Files.isDirectory(jars), "the previous release is not in " + jars);
+        Path jars = previousRelease();
         assumeTrue(Files.exists(COMMAND_LINE), "the command line is missing; run mvn package first");
         // That module belongs to Spring Boot 4.
         String classPath = System.getProperty("java.class.path").replaceAll("[^:]*/spring-boot-health-[^:]*:?", "");
@@ -376,6 +375,20 @@ class ServiceYearLongTest {
         String others = version.classPath()
                 .replaceAll("[^:]*/coracle-(?!test-support)[^:/]*/target/(?!test-classes)[^:]*:?", "");
         return new Release(jars.toAbsolutePath() + "/*:" + others, version.schema(), version.properties());
+    }
+
+    /** Returns the jars of the newest release if CI has built them, and otherwise the newest stored jars. */
+    private static Path previousRelease() throws IOException {
+        String built = System.getProperty("coracle.release.jars");
+        if (built != null) {
+            return Path.of(built);
+        }
+        Path stored = Path.of(System.getProperty("coracle.shared", "."), "released");
+        return Files.readAllLines(ROOT.resolve(".ci/releases")).stream()
+                .map(stored::resolve)
+                .filter(Files::isDirectory)
+                .reduce((older, newer) -> newer)
+                .orElseGet(() -> abort("no release is in " + stored));
     }
 
     private String coracle(String... arguments) {
