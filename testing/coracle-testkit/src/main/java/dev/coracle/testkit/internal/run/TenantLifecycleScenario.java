@@ -373,6 +373,10 @@ final class TenantLifecycleScenario {
         await(() -> cluster.calls().pending().stream()
                 .noneMatch(name -> name.matches(".*\\.(restore/1|create/2|delete/1|recover/1)")));
 
+        // A sender without a majority blocks the deletion of its recipients.
+        if (mayHaveLostMajorities && read(HUB).isEmpty()) {
+            delete(HUB);
+        }
         for (String name : REUSED) {
             // Check for wrongly returned messages before deleting the group. Deleting a group may legitimately return
             // messages to their sender, even ones that the group has already applied.
