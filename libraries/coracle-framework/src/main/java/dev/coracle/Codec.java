@@ -8,7 +8,6 @@ import dev.coracle.internal.records.ListCodec;
 import dev.coracle.internal.records.NullableCodec;
 import dev.coracle.internal.records.RecordCodec;
 import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -83,15 +82,12 @@ public interface Codec<T extends @Nullable Object> {
         return new Plain<>() {
             @Override
             public byte[] encode(String value) {
-                try {
-                    ByteBuffer bytes = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(value));
-                    byte[] copy = new byte[bytes.remaining()];
-                    bytes.get(copy);
-                    return copy;
-                } catch (CharacterCodingException e) {
-                    throw new IllegalArgumentException(
-                            "text: it has an unpaired surrogate, which UTF-8 cannot hold", e);
+                byte[] bytes = value.getBytes(StandardCharsets.UTF_8);
+                // getBytes replaces an unpaired surrogate. An encoder would report it, but is many times slower.
+                if (!new String(bytes, StandardCharsets.UTF_8).equals(value)) {
+                    throw new IllegalArgumentException("text: it has an unpaired surrogate, which UTF-8 cannot hold");
                 }
+                return bytes;
             }
 
             @Override

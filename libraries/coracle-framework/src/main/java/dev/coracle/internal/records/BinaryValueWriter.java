@@ -81,21 +81,7 @@ public final class BinaryValueWriter {
 
     /** Writes a string as UTF-8, with its size. */
     void text(String value) {
-        int start = length;
-        int characters = value.length();
-        size(characters);
-        reserve(characters);
-        for (int i = 0; i < characters; i++) {
-            char character = value.charAt(i);
-            if (character >= 0x80) {
-                // The string is not pure ASCII, so its length in bytes differs from the size written above. Start over
-                // with UTF-8.
-                length = start;
-                bytes(Codec.utf8().encode(value));
-                return;
-            }
-            bytes[length++] = (byte) character;
-        }
+        bytes(Codec.utf8().encode(value));
     }
 
     /** Returns the number of bytes written so far. */
@@ -123,8 +109,9 @@ public final class BinaryValueWriter {
         }
     }
 
+    /** Returns the written bytes. The writer must not be used afterwards. */
     public byte[] toByteArray() {
-        return Arrays.copyOf(bytes, length);
+        return length == bytes.length ? bytes : Arrays.copyOf(bytes, length);
     }
 
     private void reserve(int more) {
