@@ -131,10 +131,11 @@ record BulkJobBenchmark(BenchmarkProcessManager trials, int count) {
                     case BACKUP -> coracle(site, folder.resolve("backup"), "cluster", "backup");
                 }
             });
-            // Warm up, because a slow baseline would flatter the other jobs.
-            var unused = EffectJob.NO_EFFECT.time(customers, count);
-            for (EffectJob job : EffectJob.values()) {
-                effects[job.ordinal()][turn] = job.time(customers, count);
+            // As for the reads, only the second run counts.
+            for (int run = 0; run < 2; run++) {
+                for (EffectJob job : EffectJob.values()) {
+                    effects[job.ordinal()][turn] = job.time(customers, count);
+                }
             }
         } finally {
             hosts.forEach(RaftHost::close);
