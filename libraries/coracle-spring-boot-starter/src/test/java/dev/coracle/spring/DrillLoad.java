@@ -164,7 +164,10 @@ final class DrillLoad implements AutoCloseable {
         payments.incrementAndGet(account);
         String count = call(machine, "pay/" + account + "/" + newBooking());
         if (!count.startsWith(FAILED) && machine.ready) {
-            send(machine, "await/" + account + "/" + count);
+            String response = send(machine, "await/" + account + "/" + count);
+            if (response.startsWith(FAILED)) {
+                log("%s, wait for account %d: %s", machine, account, response);
+            }
         }
     }
 
