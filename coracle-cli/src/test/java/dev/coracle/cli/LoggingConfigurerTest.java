@@ -106,8 +106,9 @@ class LoggingConfigurerTest {
         LoggingConfigurer.stop();
         String text = written.toString(StandardCharsets.UTF_8);
         assertThat(text.lines().filter(line -> line.contains("warning"))).hasSize(100);
+        // The writer may have taken a whole queue of events before it blocked.
         assertThat(text.lines().filter(line -> line.contains("information")).count())
-                .isBetween(1L, 8192L);
+                .isBetween(1L, 2 * 8192L);
     }
 
     private void configure(@Nullable String levels) {
