@@ -83,7 +83,7 @@ public interface Codec<T extends @Nullable Object> {
             @Override
             public byte[] encode(String value) {
                 byte[] bytes = value.getBytes(StandardCharsets.UTF_8);
-                // getBytes replaces an unpaired surrogate. An encoder would report it, but is many times slower.
+                // Decode again to detect an unpaired surrogate. A CharsetEncoder would, but is many times slower.
                 if (!new String(bytes, StandardCharsets.UTF_8).equals(value)) {
                     throw new IllegalArgumentException("text: it has an unpaired surrogate, which UTF-8 cannot hold");
                 }
