@@ -644,8 +644,10 @@ class DiskStateMachineLifecycleTest {
                     .hasMessageContaining("requires application version 1 at Coracle level 5");
             try (var raft = builder(name, machine).applicationVersion(1).start()) {
                 assertThat(raft.propose("three").join()).isEqualTo(3);
-                assertThat(Internals.engine(raft).replica().required())
-                        .isEqualTo(new CompatibilityVersion(5, onDisk, 1));
+                // The leader raises the level in the background, and keeps the other requirements.
+                Await.untilAsserted(
+                        () -> assertThat(Internals.engine(raft).replica().required())
+                                .isEqualTo(new CompatibilityVersion(10, onDisk, 1)));
             }
         }
     }
