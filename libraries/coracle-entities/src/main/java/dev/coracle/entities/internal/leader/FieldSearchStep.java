@@ -28,6 +28,9 @@ final class FieldSearchStep {
     /** Limits the states that the caller must compare, because it holds them in memory while it pauses. */
     private static final int MAX_UNCOMPARED_BYTES = 64 << 10;
 
+    /** Limits the same states by number, because converting one takes much longer than ruling one out. */
+    private static final int MAX_UNCOMPARED_ROWS = 512;
+
     private final ShardSchemas schemas;
     private final RowSource rows;
     private final FieldSearch search;
@@ -113,7 +116,8 @@ final class FieldSearchStep {
                     || matches == search.limit()
                     || bytes >= ShardRowPage.FULL_BYTES
                     || skippedBytes >= MAX_SKIPPED_BYTES
-                    || uncomparedBytes >= MAX_UNCOMPARED_BYTES) {
+                    || uncomparedBytes >= MAX_UNCOMPARED_BYTES
+                    || candidates.size() - matches >= MAX_UNCOMPARED_ROWS) {
                 next = RowKeys.textAt(key, prefix.length);
             }
             return next == null;

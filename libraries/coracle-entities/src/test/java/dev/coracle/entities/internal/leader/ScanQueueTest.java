@@ -176,16 +176,17 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
         assertThat(nowNanos).isEqualTo(SECOND + MILLI);
     }
 
-    @Test
-    void aStepLeavesAbout64KibToTheCaller() {
+    @ParameterizedTest
+    @CsvSource({"2048, 32", "1, 512"})
+    void aStepLeavesAbout64KibOr512StatesToTheCaller(int nameLength, int expectedStates) {
         InMemoryShard shard = ShardAccess.withSchemas(new InMemoryShard(Orders.type(1), "orders/0"));
         var codec = shard.state().schemas.own.state;
-        Orders.Customer customer = new Orders.Customer("c".repeat(2048));
+        Orders.Customer customer = new Orders.Customer("c".repeat(nameLength));
         byte[] order = codec.plain.encode(new Orders.V1.Order(Orders.Status.PAYING, Optional.of(customer), 5, 0));
         byte[] row = RowValueFormats.STATE.encode(
                 new RowValueFormats.State(1, SchemaTaggedValue.byId(codec.schema.id, order)));
         ((RowStore) ShardAccess.rowsOf(shard))
-                .write(IntStream.range(0, 100)
+                .write(IntStream.range(0, 1000)
                         .mapToObj(i -> new Batch.Write(RowKeys.state("k" + i), row))
                         .toList());
 
@@ -194,7 +195,7 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
                 shard.queryAsync(search, TIMEOUT).toCompletableFuture().join();
 
         FieldSearch.Candidates candidates = FieldSearch.Candidates.CODEC.decode(response.orThrow());
-        assertThat(candidates.states()).hasSize(32);
+        assertThat(candidates.states()).hasSize(expectedStates);
         assertThat(candidates.next()).isNotNull();
     }
 
