@@ -123,7 +123,8 @@ public final class FramedClientCall extends ClientCall<LazilySerializedPayload, 
                     .withDescription(GrpcStatusTranslator.IO_FAILURE)
                     .withCause(failure);
         }
-        return Status.UNAVAILABLE.withDescription("it speaks another protocol; give the member's Raft address");
+        return Status.UNAVAILABLE.withDescription(
+                "it speaks another protocol; give the member's Raft address, and let any proxy forward plain TCP");
     }
 
     private void end(Status status) {

@@ -27,7 +27,7 @@ public final class GrpcStatusTranslator {
     /** Describes a connection that closed without an error. Both a crashed peer and a TLS mismatch cause this. */
     public static final String CLOSED_WITH_TLS_HINT =
             "the connection was closed without a reason, as happens after a crash, between a node with TLS and one"
-                    + " without, or with a certificate that is refused";
+                    + " without, with a certificate that is refused, or behind a proxy that does not forward plain TCP";
 
     /** gRPC's description of a status whose cause, if it has one, gives the reason. */
     public static final String IO_FAILURE = "io exception";
