@@ -28,8 +28,8 @@ final class FieldSearchStep {
     /** Limits the states that the caller must compare, because it holds them in memory while it pauses. */
     private static final int MAX_UNCOMPARED_BYTES = 64 << 10;
 
-    /** Limits the same states by number, because converting one takes much longer than ruling one out. */
-    private static final int MAX_UNCOMPARED_ROWS = 512;
+    /** Limits the returned states whose schema is not the caller's, because the shard may have to convert each one. */
+    private static final int MAX_CONVERSIONS = 512;
 
     private final ShardSchemas schemas;
     private final RowSource rows;
@@ -45,6 +45,7 @@ final class FieldSearchStep {
 
     private int rowsLeft;
     private int matches;
+    private int conversions;
     private long bytes;
     private long skippedBytes;
     private long uncomparedBytes;
@@ -117,7 +118,7 @@ final class FieldSearchStep {
                     || bytes >= ShardRowPage.FULL_BYTES
                     || skippedBytes >= MAX_SKIPPED_BYTES
                     || uncomparedBytes >= MAX_UNCOMPARED_BYTES
-                    || candidates.size() - matches >= MAX_UNCOMPARED_ROWS) {
+                    || conversions == MAX_CONVERSIONS) {
                 next = RowKeys.textAt(key, prefix.length);
             }
             return next == null;
@@ -131,6 +132,7 @@ final class FieldSearchStep {
             byte[] value = encoder.encode(state.bytes());
             candidates.add(new ShardRowPage.Item(key, value));
             matches += hash == 0 ? 0 : 1;
+            conversions += state.schemaId() == search.schema() ? 0 : 1;
             uncomparedBytes += hash == 0 ? row.length : 0;
             bytes += key.length + value.length;
         } else {

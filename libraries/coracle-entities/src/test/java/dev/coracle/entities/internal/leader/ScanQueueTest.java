@@ -10,6 +10,7 @@ import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.rows.RowStore;
+import dev.coracle.entities.internal.schema.StateField;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.internal.shard.ShardAccess;
 import dev.coracle.entities.reads.Orders;
@@ -176,27 +177,41 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
         assertThat(nowNanos).isEqualTo(SECOND + MILLI);
     }
 
-    @ParameterizedTest
-    @CsvSource({"2048, 32", "1, 512"})
-    void aStepLeavesAbout64KibOr512StatesToTheCaller(int nameLength, int expectedStates) {
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({
+        "64 KiB that the caller compares, 2048, false, 5, true, 32, k1031",
+        "512 states that the caller compares, 1, false, 5, false, 512, k1511",
+        "512 matches for another schema, 1, true, 5, false, 512, k1511",
+        "2048 matches for the same schema, 1, true, 5, true, 2048, k3047",
+        "2048 states that are ruled out, 1, true, 6, false, 0, k3047"
+    })
+    void aStepEndsAfter(
+            String limit, int nameLength, boolean comparable, int amount, boolean sameSchema, int states, String next) {
         InMemoryShard shard = ShardAccess.withSchemas(new InMemoryShard(Orders.type(1), "orders/0"));
         var codec = shard.state().schemas.own.state;
+        long schemaId = codec.schema.id;
         Orders.Customer customer = new Orders.Customer("c".repeat(nameLength));
         byte[] order = codec.plain.encode(new Orders.V1.Order(Orders.Status.PAYING, Optional.of(customer), 5, 0));
-        byte[] row = RowValueFormats.STATE.encode(
-                new RowValueFormats.State(1, SchemaTaggedValue.byId(codec.schema.id, order)));
+        byte[] row =
+                RowValueFormats.STATE.encode(new RowValueFormats.State(1, SchemaTaggedValue.byId(schemaId, order)));
         ((RowStore) ShardAccess.rowsOf(shard))
-                .write(IntStream.range(0, 1000)
+                .write(IntStream.range(1000, 4000)
                         .mapToObj(i -> new Batch.Write(RowKeys.state("k" + i), row))
                         .toList());
 
-        FieldSearch search = new FieldSearch("amount", 1, "", 1, List.of(), codec.schema.id);
+        FieldSearch search = new FieldSearch(
+                "amount",
+                StateField.hash("=" + amount),
+                "",
+                10_000,
+                comparable ? List.of(schemaId) : List.of(),
+                sameSchema ? schemaId : 1);
         ShardResponse response =
                 shard.queryAsync(search, TIMEOUT).toCompletableFuture().join();
 
         FieldSearch.Candidates candidates = FieldSearch.Candidates.CODEC.decode(response.orThrow());
-        assertThat(candidates.states()).hasSize(expectedStates);
-        assertThat(candidates.next()).isNotNull();
+        assertThat(candidates.states()).hasSize(states);
+        assertThat(candidates.next()).isEqualTo(next);
     }
 
     @Test
