@@ -38,10 +38,10 @@ final class ShardImporter {
             List.of(RowKeys.OWNED, RowKeys.STATE, RowKeys.PARKED, RowKeys.WAITING, RowKeys.CHORES);
 
     /**
-     * The time limit for storing items. It exceeds that of other batches, because no command waits for an importing
-     * shard, and because the client must send the remaining items again.
+     * The time limit for storing items. It exceeds that of other batches, because the client must send the remaining
+     * items again. An importing shard runs no commands, but those of other groups may wait for its thread.
      */
-    private static final long STORE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long STORE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private static final int ROWS_PER_CLEAR = 2048;
     private static final int MAX_REASON_CHARS = 2 * EntityStringValidator.MAX_REASON_CHARS;
