@@ -190,8 +190,8 @@ public abstract class PeerLink {
         if (closed) {
             return;
         }
-        // A crashing peer also closes its connections, so suggest TLS only from the second failed attempt on.
-        String reason = failedAttempts == 0 && cause.equals(GrpcStatusTranslator.CLOSED_WITH_TLS_HINT)
+        // A crashing peer also closes its connections, so suggest other causes only from the second failed attempt on.
+        String reason = failedAttempts == 0 && cause.equals(GrpcStatusTranslator.CLOSED_WITHOUT_REASON)
                 ? "the connection was closed"
                 : cause;
         if (loggedConnected) {

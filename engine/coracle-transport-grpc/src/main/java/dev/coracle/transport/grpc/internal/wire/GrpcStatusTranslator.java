@@ -24,8 +24,8 @@ public final class GrpcStatusTranslator {
 
     public static final String STARTING = "the node is starting";
 
-    /** Describes a connection that closed without an error. Both a crashed peer and a TLS mismatch cause this. */
-    public static final String CLOSED_WITH_TLS_HINT =
+    /** Describes a connection that closed without an error, and lists the possible causes. */
+    public static final String CLOSED_WITHOUT_REASON =
             "the connection was closed without a reason, as happens after a crash, between a node with TLS and one"
                     + " without, with a certificate that is refused, or behind a proxy that does not forward plain TCP";
 
@@ -110,7 +110,7 @@ public final class GrpcStatusTranslator {
                 || text.equals("Network closed for unknown reason")
                 || text.startsWith("Connection closed while performing")
                 || cause instanceof ClosedChannelException) {
-            text = CLOSED_WITH_TLS_HINT;
+            text = CLOSED_WITHOUT_REASON;
         }
         return text.lines().findFirst().orElse(text);
     }
