@@ -27,6 +27,9 @@ public final class ScanQueue {
     /** Steps run back to back for this long. Each return to the applier has its own delay, but commands wait meanwhile. */
     private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
+    /** Long enough for a busy host to commit a batch. */
+    private static final long YIELD_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
     private record Step(
             FieldSearch search,
             int earlierSteps,
@@ -91,6 +94,17 @@ public final class ScanQueue {
             runSlice();
         }
         return step.response;
+    }
+
+    /** Pauses an idle queue briefly, so that waiting commands run before the next scans. */
+    public void yieldToCommands() {
+        synchronized (this) {
+            if (isRunning) {
+                return;
+            }
+            isRunning = true;
+        }
+        environment.schedule(this::endPause, YIELD_NANOS);
     }
 
     private void runSlice() {

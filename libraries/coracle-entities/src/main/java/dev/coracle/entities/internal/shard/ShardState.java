@@ -68,7 +68,7 @@ public final class ShardState {
     ShardTaskRunner tasks;
     private DecidingStateMachine.Environment environment;
 
-    /** Null in a unit test, where scans run immediately. */
+    /** Null in a shard without a host, where scans run immediately. */
     private @Nullable ScanQueue scans;
 
     /** A cached copy of the shard's metadata row. */
@@ -180,7 +180,12 @@ public final class ShardState {
                         metadata.received()));
         for (Batch.Write write : batch.writes()) {
             if (Arrays.equals(write.key(), SCHEMA_HISTORY)) {
+                long version = schemas.recorded().history.current();
                 schemas.load(rows);
+                if (scans != null && schemas.recorded().history.current() != version) {
+                    // On the leader, commands and scans have both waited for this batch.
+                    scans.yieldToCommands();
+                }
             }
         }
         hostSuspects.note(group, batch.progress());

@@ -108,6 +108,27 @@ class ScanQueueTest implements DecidingStateMachine.Environment {
         assertThat(finished + failures.size()).isEqualTo(started);
     }
 
+    @Test
+    void aScanWaitsOnceAfterTheQueueHasYieldedToCommands() {
+        ScanQueue queue = newQueue();
+        queue.yieldToCommands();
+        var delayed = queue.add(searchAt(0, 1), 0, TIMEOUT);
+        assertThat(delayed).isNotDone();
+        drain();
+
+        assertThat(delayed).isCompleted();
+        assertThat(queue.add(searchAt(0, 1), 0, TIMEOUT)).isCompleted();
+    }
+
+    @Test
+    void yieldingDoesNotDelayAScanThatArrivesLater() {
+        ScanQueue queue = newQueue();
+        queue.yieldToCommands();
+        drain();
+
+        assertThat(queue.add(searchAt(0, 1), 0, TIMEOUT)).isCompleted();
+    }
+
     @ParameterizedTest
     @CsvSource({"1, 16, true, 0.125", "16, 2, true, 0.125", "16, 4, true, 0.25", "1, 2, false, 1", "16, 1, false, 0.5"})
     void scansGetTheirShareOfTheTime(int replicas, int processors, boolean commandsRun, double share) {
