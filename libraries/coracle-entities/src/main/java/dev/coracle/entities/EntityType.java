@@ -3,6 +3,7 @@ package dev.coracle.entities;
 import dev.coracle.GroupType;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.entities.internal.conversion.DeclaredSchemaChanges;
+import dev.coracle.entities.internal.local.LeaderCodeWarmUp;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import java.time.Duration;
@@ -246,8 +247,10 @@ public interface EntityType<S> {
     /**
      * Returns the group type that {@link #addTo} registers for this entity type's shards. Use it to apply further
      * settings, such as {@link GroupType#acceptCodecShape}, and then register the shards yourself under {@link #name}.
+     * The first call in a JVM takes longer, because it loads the code that a shard's leader needs.
      */
     default GroupType<?, ?, ?> groupType() {
+        LeaderCodeWarmUp.runOnce();
         return ShardGroupTypeFactory.onDisk(this);
     }
 }

@@ -139,7 +139,7 @@ record Rules(String root) {
                 root + ".internal.application.StateMachineInitialStateRegistry",
                 // Only unit tests use its default timer. A member supplies its own.
                 root + ".internal.extension.DecidingStateMachine$Environment",
-                // Only TestEntities draws IDs from this class. A simulated member supplies its own environment.
+                // Only shards without a host draw IDs from this class. A simulated member supplies its own environment.
                 root + ".entities.internal.services.UnitTestShardEnvironment",
                 root + ".testkit.internal.base.Coroutine");
         Stream<Forbidden> threads = Stream.of(

@@ -23,6 +23,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -31,9 +32,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one shard per entity type on the calling thread, for unit tests. This class takes the place of the Raft
- * framework: it builds and applies each shard's log entries, assigns log indexes, collects events and delivers
- * messages.
+ * Runs one shard per entity type on the calling thread, for unit tests and the {@link LeaderCodeWarmUp}. This class
+ * takes the place of the Raft framework: it builds and applies each shard's log entries, assigns log indexes, collects
+ * events and delivers messages.
  */
 public final class InProcessTestShards {
     private static final int MAX_ROUNDS = 100_000;
@@ -73,6 +74,12 @@ public final class InProcessTestShards {
                 .filter(emit -> emit.topic().equals(topic.name()))
                 .map(emit -> topic.codec().decode(emit.event()))
                 .toList();
+    }
+
+    /** Replaces a type with its next version, which takes over the rows. */
+    void upgrade(EntityType<?> type) {
+        Objects.requireNonNull(shards.get(type.name())).upgrade(type);
+        settle();
     }
 
     public Instant now() {
@@ -128,14 +135,25 @@ public final class InProcessTestShards {
     }
 
     private final class LocalShard implements EntityShardRouter.Shard {
-        private final InMemoryShard machine;
+        private InMemoryShard machine;
         private final Queue<TestShardBatchContext.LocalCall> calls = new ArrayDeque<>();
         private final RecordingEffects<ShardRequest> log = new RecordingEffects<>(Instant.EPOCH);
         private Instant wakeAt = Instant.MAX;
 
         LocalShard(EntityType<?> type) {
-            machine = new InMemoryShard(type, type.name() + "/0");
-            machine.setEnvironment(new UnitTestShardEnvironment(services, () -> now, taskAttempts::add, now));
+            machine = newMachine(type);
+        }
+
+        private InMemoryShard newMachine(EntityType<?> type) {
+            InMemoryShard created = new InMemoryShard(type, type.name() + "/0");
+            created.setEnvironment(new UnitTestShardEnvironment(services, () -> now, taskAttempts::add, now));
+            return created;
+        }
+
+        void upgrade(EntityType<?> type) {
+            InMemoryShard next = newMachine(type);
+            next.replaceRows(machine.rows());
+            machine = next;
         }
 
         @Override

@@ -9,7 +9,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
- * The environment of a shard that runs in a unit test, without a host.
+ * The environment of a shard that runs without a host, as in a unit test.
  *
  * @param blockingExecutor runs the task handlers; it must not run them during the state machine's {@code decide} call
  */

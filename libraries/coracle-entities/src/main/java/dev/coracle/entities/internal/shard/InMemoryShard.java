@@ -14,7 +14,7 @@ import java.io.InputStream;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** An entity shard that keeps its rows in memory, for tests and simulations. */
+/** An entity shard that keeps its rows in memory, for tests, simulations and a host's warm-up. */
 public final class InMemoryShard implements ShardStateMachine {
     private static final Codec<List<Batch.Write>> SNAPSHOTS = Codec.list(Codec.records(Batch.Write.class));
 
@@ -52,8 +52,12 @@ public final class InMemoryShard implements ShardStateMachine {
 
     @Override
     public void restore(InputStream in) throws IOException {
+        replaceRows(SNAPSHOTS.decode(in.readAllBytes()));
+    }
+
+    public void replaceRows(List<Batch.Write> replacement) {
         rows.clear();
-        rows.write(SNAPSHOTS.decode(in.readAllBytes()));
+        rows.write(replacement);
         state.load();
     }
 }
