@@ -36,6 +36,9 @@ import java.util.List;
  * @param groups for a host, the counts of its replicas; otherwise {@link GroupCounts#UNKNOWN}. A host's term, leader
  *     and indexes refer to the root group, which stores the list of groups, and not to the application's groups
  * @param advice recommendations, such as to enable TLS. Unlike warnings, they do not make the cluster unhealthy
+ * @param requiredLevel the {@code formatLevel} that the cluster requires, as far as the member knows; 0 if the cluster
+ *     has no levels, or the member's own level is below 11
+ * @param rollbackRemaining how much longer the member must run before its {@link RaftBuilder#rollbackWindow} ends
  */
 public record MemberReport(
         Member member,
@@ -60,7 +63,9 @@ public record MemberReport(
         long sessionBytes,
         List<Usage> usage,
         GroupCounts groups,
-        List<String> advice) {
+        List<String> advice,
+        int requiredLevel,
+        Duration rollbackRemaining) {
 
     /** Creates a report with unmodifiable copies of the lists. */
     public MemberReport {

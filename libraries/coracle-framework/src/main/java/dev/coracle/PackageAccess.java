@@ -131,6 +131,16 @@ final class PackageAccess extends FrameworkAccess {
     }
 
     @Override
+    public void claimLevel(RaftBuilder<?, ?, ?> builder, int level) {
+        builder.claimLevel(level);
+    }
+
+    @Override
+    public void claimLevel(RaftHostBuilder builder, int level) {
+        builder.claimLevel(level);
+    }
+
+    @Override
     public void onBootstrapStatus(RaftBuilder<?, ?, ?> builder, Consumer<String> listener) {
         builder.onBootstrapStatus(listener);
     }

@@ -187,6 +187,16 @@ public final class RaftHostBuilder {
         return this;
     }
 
+    /** Sets how long upgraded hosts can roll back to the previous release of Coracle. See {@link RaftBuilder#rollbackWindow}. */
+    public RaftHostBuilder rollbackWindow(Duration window) {
+        root.rollbackWindow(window);
+        return this;
+    }
+
+    void claimLevel(int level) {
+        root.claimLevel(level);
+    }
+
     /**
      * Bootstraps a new cluster from a static list of initial hosts, if the data directory is empty. Host IDs must be
      * below 2^32. See {@link RaftBuilder#members}.

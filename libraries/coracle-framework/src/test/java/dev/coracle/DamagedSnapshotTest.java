@@ -38,7 +38,7 @@ class DamagedSnapshotTest {
                 .start()) {
             Await.until(
                     "the level is raised",
-                    () -> Files.readString(directory.resolve("cluster")).contains("lowest-level=10"));
+                    () -> Files.readString(directory.resolve("cluster")).contains("lowest-level=11"));
             raft.propose(1L).get();
             raft.snapshot().get();
             Path file;

@@ -355,7 +355,7 @@ class EffectsTest {
         raft.snapshot().join();
         raft.close();
 
-        assertThat(Files.readString(directory.resolve("a/cluster"))).contains("format=8", "lowest-level=10");
+        assertThat(Files.readString(directory.resolve("a/cluster"))).contains("format=9", "lowest-level=11");
         assertThat(start(builder("a", new Journal()))
                         .propose("b", Once.key("k"))
                         .join())

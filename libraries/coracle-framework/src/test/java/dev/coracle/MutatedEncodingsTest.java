@@ -158,7 +158,8 @@ class MutatedEncodingsTest {
                 confirmed,
                 new ClusterIdentityFile.Past(new TreeSet<>(List.of(4L)), 5),
                 new CompatibilityVersion(3, 2),
-                "application:a.b=c");
+                "application:a.b=c",
+                0);
         FileDisk disk = new FileDisk();
         sound.write(disk, directory);
         Path file = directory.resolve(ClusterIdentityFile.NAME);

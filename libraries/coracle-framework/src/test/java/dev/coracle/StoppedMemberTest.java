@@ -165,7 +165,7 @@ class StoppedMemberTest {
         rafts.get(1).propose("two").join();
         // The entry that raises the level must not fall between the two backups.
         Await.until(() ->
-                Files.readString(cluster.directory("c").resolve("cluster")).contains("lowest-level=10"));
+                Files.readString(cluster.directory("c").resolve("cluster")).contains("lowest-level=11"));
         ByteArrayOutputStream backup = new ByteArrayOutputStream();
         rafts.get(2).backup(backup);
         ByteArrayOutputStream called = new ByteArrayOutputStream();

@@ -56,6 +56,8 @@ class ClusterStatusFormatterTest {
                 0,
                 List.of(usage),
                 new GroupCounts(2, 2, 0, 0, 0, 0),
-                List.of());
+                List.of(),
+                11,
+                Duration.ZERO);
     }
 }

@@ -362,7 +362,7 @@ class HostCommandsTest {
         Set<String> others = Set.of("pause-moves", "watch", "restore", "recover", "check-backup");
         try (RaftHost host = start(directory)) {
             host.awaitLeaders(Duration.ofSeconds(30)).join();
-            Await.until(() -> Files.readString(directory.resolve("cluster")).contains("lowest-level=10"));
+            Await.until(() -> Files.readString(directory.resolve("cluster")).contains("lowest-level=11"));
             String before = Files.readString(directory.resolve("cluster"));
             for (String command : new TreeSet<>(
                     new CommandLine(new ClusterCommand()).getSubcommands().keySet())) {

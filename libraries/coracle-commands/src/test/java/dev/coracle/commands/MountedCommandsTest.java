@@ -255,9 +255,9 @@ class MountedCommandsTest {
         try (var heap = member(root.resolve("heap")).start();
                 var disk = onDisk(root.resolve("disk")).start()) {
             run("cluster", "status", "--json", "--at=" + heap.raftAddress());
-            assertThat(output).contains("\"formatLevel\":10,", "\"onDisk\":false");
+            assertThat(output).contains("\"formatLevel\":11,", "\"onDisk\":false");
             run("cluster", "status", "--json", "--at=" + disk.raftAddress());
-            assertThat(output).contains("\"formatLevel\":10,", "\"onDisk\":true");
+            assertThat(output).contains("\"formatLevel\":11,", "\"onDisk\":true");
         }
     }
 

@@ -186,6 +186,8 @@ class ClusterHealthTest {
                 0,
                 List.of(),
                 GroupCounts.UNKNOWN,
-                List.of());
+                List.of(),
+                11,
+                Duration.ZERO);
     }
 }

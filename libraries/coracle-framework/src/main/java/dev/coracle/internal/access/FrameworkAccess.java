@@ -154,6 +154,12 @@ public abstract class FrameworkAccess {
     public abstract <C, R extends @Nullable Object, S extends StateMachine<C, R>> RaftBuilder<C, R, S> commandLevel(
             RaftBuilder<C, R, S> builder, ToIntFunction<? super C> level);
 
+    /** Makes a member behave like a release of a lower level, so that a test can found a cluster and upgrade it. */
+    public abstract void claimLevel(RaftBuilder<?, ?, ?> builder, int level);
+
+    /** Makes a host behave like a release of a lower level, so that a test can found a cluster and upgrade it. */
+    public abstract void claimLevel(RaftHostBuilder builder, int level);
+
     /** Sets a listener that is told, on the starting thread, what a founder without data is waiting for. */
     public abstract void onBootstrapStatus(RaftBuilder<?, ?, ?> builder, Consumer<String> listener);
 

@@ -135,7 +135,8 @@ public record RestoredLogSummary(
                         MemberIds.byId(),
                         ClusterIdentityFile.Past.NONE,
                         CompatibilityVersion.NONE,
-                        runs)
+                        runs,
+                        0)
                 .inNewCluster(clusterId);
     }
 }

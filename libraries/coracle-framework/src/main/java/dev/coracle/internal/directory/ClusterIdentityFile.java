@@ -47,6 +47,8 @@ import org.jspecify.annotations.Nullable;
  * @param floor the lowest version that may run in this directory
  * @param kind the kind of application that the cluster runs, or {@link ApplicationKindCompatibility#NONE} if an older version wrote the
  *     file last
+ * @param foundingLevel the level that the cluster requires from its start, as all its founders had it. It is 0 if this
+ *     node was no founder, or if a founder was below level 11
  */
 public record ClusterIdentityFile(
         Dialect dialect,
@@ -61,7 +63,8 @@ public record ClusterIdentityFile(
         SortedMap<Long, Long> confirmed,
         Past past,
         CompatibilityVersion floor,
-        String kind) {
+        String kind,
+        int foundingLevel) {
     /**
      * The history of member IDs, as far as this node knows it.
      *
@@ -98,9 +101,9 @@ public record ClusterIdentityFile(
      * version, instead of misreading the directory.
      *
      * <p>File version 2 is written for level 3, version 3 for checkpoints, version 4 for level 5 (which adds the key
-     * {@code on-disk}), version 5 for levels 6 and 7, and versions 6 to 8 for levels 8 to 10.
+     * {@code on-disk}), version 5 for levels 6 and 7, and versions 6 to 9 for levels 8 to 11.
      */
-    private static final int FORMAT = 8;
+    private static final int FORMAT = 9;
 
     private static final int MAX_BYTES = 16 << 20;
 
@@ -152,7 +155,31 @@ public record ClusterIdentityFile(
                 confirmed,
                 past,
                 floor.max(version),
-                kind);
+                kind,
+                foundingLevel);
+    }
+
+    /** Returns a copy that requires level 11 from the cluster's start if its founders' lowest level allows that. */
+    public ClusterIdentityFile withFoundersOf(int lowestLevel) {
+        CompatibilityVersion version = CompatibilityVersion.LEVEL_11;
+        if (dialect != Dialect.NATIVE || lowestLevel < version.level()) {
+            return this;
+        }
+        return new ClusterIdentityFile(
+                dialect,
+                clusterId,
+                clusterName,
+                id,
+                incarnation,
+                state,
+                address,
+                firstMembers,
+                peers,
+                confirmed,
+                past,
+                floor.max(version),
+                kind,
+                version.level());
     }
 
     public ClusterIdentityFile withKind(String newKind) {
@@ -169,7 +196,8 @@ public record ClusterIdentityFile(
                 confirmed,
                 past,
                 floor,
-                newKind);
+                newKind,
+                foundingLevel);
     }
 
     /** Returns a copy in which this node is the only member of a new cluster. */
@@ -189,7 +217,8 @@ public record ClusterIdentityFile(
                 MemberIds.byId(),
                 past,
                 floor,
-                kind);
+                kind,
+                foundingLevel);
     }
 
     /** Returns a copy with new values for the fields that can change within one cluster. */
@@ -212,7 +241,8 @@ public record ClusterIdentityFile(
                 newConfirmed,
                 newPast,
                 floor,
-                kind);
+                kind,
+                foundingLevel);
     }
 
     /** Returns the last known addresses of the other members. */
@@ -269,8 +299,11 @@ public record ClusterIdentityFile(
      * data directory do not recognize it, and refuse to start.
      */
     private int format() {
+        if (floor.covers(CompatibilityVersion.LEVEL_11)) {
+            return 9;
+        }
         if (floor.covers(CompatibilityVersion.LEVEL_10)) {
-            return FORMAT;
+            return 8;
         }
         if (floor.covers(CompatibilityVersion.NORMALIZED_EFFECTS)) {
             return 7;
@@ -313,6 +346,9 @@ public record ClusterIdentityFile(
         // has none.
         if (!kind.isEmpty()) {
             line(text, "kind", kind);
+        }
+        if (foundingLevel != 0) {
+            line(text, "founding-level", Integer.toString(foundingLevel));
         }
         if (!past.removed().isEmpty()) {
             line(
@@ -386,7 +422,8 @@ public record ClusterIdentityFile(
                     confirmed,
                     new Past(removed, Long.parseUnsignedLong(values.getOrDefault("next-id", "1"))),
                     format.equals("1") ? CompatibilityVersion.NONE : floor(path, values),
-                    values.getOrDefault("kind", ApplicationKindCompatibility.NONE));
+                    values.getOrDefault("kind", ApplicationKindCompatibility.NONE),
+                    Integer.parseInt(values.getOrDefault("founding-level", "0")));
         } catch (IllegalArgumentException e) {
             throw damaged(path, e.getMessage());
         }

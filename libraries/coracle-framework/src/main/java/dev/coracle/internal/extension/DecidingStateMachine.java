@@ -209,6 +209,12 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
         int requiredApplicationVersion();
 
         /**
+         * Returns the level that the group's log requires, as of the last applied entry. This batch's command is applied
+         * at that level or a higher one, so it may use that level's formats.
+         */
+        int requiredLevel();
+
+        /**
          * Returns true if the time allowed for processing this batch of requests has run out. The state machine should
          * then return from {@code decide}.
          */

@@ -34,6 +34,7 @@ import dev.coracle.internal.member.MemberResources;
 import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.process.MultiGroupStartupHooks;
 import dev.coracle.internal.request.MembershipChangePolicy;
+import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.status.HostedGroupsStatus;
@@ -287,6 +288,9 @@ final class MultiGroupHostComponents implements MultiGroupStartupHooks {
     @Override
     public void onMembership(Membership current) {
         catalogue.follow(current.configuration());
+        if (current.table().required().covers(CompatibilityVersion.LEVEL_11)) {
+            parts().replicas().onHostsRaised();
+        }
     }
 
     @Override

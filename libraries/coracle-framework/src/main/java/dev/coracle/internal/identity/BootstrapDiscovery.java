@@ -72,8 +72,9 @@ public final class BootstrapDiscovery implements AutoCloseable {
          * The decision that this process bootstraps a new cluster, as one of its initial members.
          *
          * @param incarnations the data directory IDs of the initial members, in the order of {@code members}
+         * @param level the lowest level among the initial members, or 0 if it is below 11
          */
-        record Found(long clusterId, List<Member> members, List<Long> incarnations) implements Outcome {}
+        record Found(long clusterId, List<Member> members, List<Long> incarnations, int level) implements Outcome {}
 
         /** The decision to join an existing cluster through the members at these addresses. */
         record Join(List<String> addresses) implements Outcome {}
@@ -308,7 +309,7 @@ public final class BootstrapDiscovery implements AutoCloseable {
         Founder self = new Founder(settings.ownAddress(), survey.self().incarnation());
         for (InCluster member : survey.members().values()) {
             if (member.founders().contains(self)) {
-                return found(member.clusterId(), member.founders());
+                return found(member.clusterId(), member.founders(), member.foundingLevel());
             }
         }
         List<String> members = survey.joinAddresses(laterPods);
@@ -339,18 +340,21 @@ public final class BootstrapDiscovery implements AutoCloseable {
         if (!emptyFounders.equals(emptyBefore)) {
             emptySinceNanos = world.clock().nanoTime();
         } else if (decisive) {
-            return found(ClusterIds.founded(world.timeMillis(), world.random().nextLong()), emptyFounders);
+            return found(
+                    ClusterIds.founded(world.timeMillis(), world.random().nextLong()),
+                    emptyFounders,
+                    survey.lowestFounderLevel());
         }
         waitFor("an existing cluster to contact it for " + quietPeriod.toMillis()
                 + " ms before it bootstraps a new one");
         return null;
     }
 
-    private static Outcome found(long clusterId, List<Founder> founders) {
+    private static Outcome found(long clusterId, List<Founder> founders, int level) {
         List<Member> members = new ArrayList<>();
         founders.forEach(founder -> members.add(Member.voter(members.size() + 1L, founder.address())));
         return new Outcome.Found(
-                clusterId, members, founders.stream().map(Founder::incarnation).toList());
+                clusterId, members, founders.stream().map(Founder::incarnation).toList(), level);
     }
 
     private void await(CompletableFuture<?> step) throws StartException {

@@ -74,7 +74,8 @@ final class BootstrapProbeResponder implements Admission, CallHandler, Transport
                 new BootstrapProbeResult.Configuration(settings.clusterName, settings.seedAddresses()),
                 settings.ownAddress(),
                 incarnation,
-                objection);
+                objection,
+                settings.level);
     }
 
     synchronized long promises() {

@@ -46,13 +46,18 @@ sealed interface BootstrapProbeResult {
      * @param address the process's advertised address
      * @param incarnation the ID of the process's data directory
      * @param objection the reason why the process believes that a cluster already exists, or empty if it has none
+     * @param level the process's level; 0 if it is below 11
      */
-    record Empty(Configuration configuration, String address, long incarnation, String objection)
+    record Empty(Configuration configuration, String address, long incarnation, String objection, int level)
             implements BootstrapProbeResult {
         byte[] encode() {
             ByteWriter out = new ByteWriter().int8(EMPTY);
             configuration.write(out);
-            return out.text(address).int64(incarnation).text(objection).toByteArray();
+            return out.text(address)
+                    .int64(incarnation)
+                    .text(objection)
+                    .int32(level)
+                    .toByteArray();
         }
     }
 
@@ -64,6 +69,7 @@ sealed interface BootstrapProbeResult {
      * @param removed the IDs of the most recently removed members
      * @param uptimeMillis how long the member has been running; 0 if it runs 07dee10f or earlier
      * @param hasLeader whether the member knows a leader; false if it runs 07dee10f or earlier
+     * @param foundingLevel see {@link ClusterIdentityFile#foundingLevel}
      */
     record InCluster(
             Configuration configuration,
@@ -72,7 +78,8 @@ sealed interface BootstrapProbeResult {
             List<Founder> founders,
             List<Long> removed,
             long uptimeMillis,
-            boolean hasLeader)
+            boolean hasLeader,
+            int foundingLevel)
             implements BootstrapProbeResult {
         private static final int MAX_REMOVED = 1024;
 
@@ -99,7 +106,8 @@ sealed interface BootstrapProbeResult {
                             .skip(Math.max(0, removed.size() - MAX_REMOVED))
                             .toList(),
                     uptimeMillis,
-                    hasLeader);
+                    hasLeader,
+                    file.foundingLevel());
         }
 
         byte[] encode() {
@@ -108,7 +116,11 @@ sealed interface BootstrapProbeResult {
             writeTexts(out.int64(clusterId), peers);
             out.int32(founders.size());
             founders.forEach(founder -> out.text(founder.address()).int64(founder.incarnation()));
-            return out.ids(removed).int64(uptimeMillis).bool(hasLeader).toByteArray();
+            return out.ids(removed)
+                    .int64(uptimeMillis)
+                    .bool(hasLeader)
+                    .int32(foundingLevel)
+                    .toByteArray();
         }
     }
 
@@ -142,7 +154,8 @@ sealed interface BootstrapProbeResult {
         ByteReader.require(type == EMPTY || type == MEMBER, "type", type + " is not known here");
         Configuration configuration = Configuration.read(in);
         if (type == EMPTY) {
-            return new Empty(configuration, in.text("address"), in.int64("incarnation"), in.text("objection"));
+            return new Empty(
+                    configuration, in.text("address"), in.int64("incarnation"), in.text("objection"), readLevel(in));
         }
         long clusterId = in.int64("clusterId");
         List<String> peers = readTexts(in);
@@ -155,8 +168,19 @@ sealed interface BootstrapProbeResult {
         List<Long> removed = in.hasMore() ? in.ids("removed") : List.of();
         return in.hasMore()
                 ? new InCluster(
-                        configuration, clusterId, peers, founders, removed, in.int64("uptime"), in.bool("hasLeader"))
-                : new InCluster(configuration, clusterId, peers, founders, removed, 0, false);
+                        configuration,
+                        clusterId,
+                        peers,
+                        founders,
+                        removed,
+                        in.int64("uptime"),
+                        in.bool("hasLeader"),
+                        readLevel(in))
+                : new InCluster(configuration, clusterId, peers, founders, removed, 0, false, 0);
+    }
+
+    private static int readLevel(ByteReader in) throws MalformedException {
+        return in.hasMore() ? in.int32("level") : 0;
     }
 
     private static void writeTexts(ByteWriter out, List<String> texts) {

@@ -127,4 +127,12 @@ record ClusterDiscoveryResponses(
         }
         return empties;
     }
+
+    /** Returns the lowest level that the initial members report, or 0 if one of them is not empty. */
+    int lowestFounderLevel() {
+        return founders().stream()
+                .mapToInt(address -> answers.get(address) instanceof Empty empty ? empty.level() : 0)
+                .min()
+                .orElse(0);
+    }
 }

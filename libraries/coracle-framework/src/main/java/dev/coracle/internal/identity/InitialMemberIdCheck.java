@@ -53,10 +53,13 @@ public final class InitialMemberIdCheck {
 
     private final CompletableFuture<VoidResult> confirmed = new CompletableFuture<>();
     private final CompletableFuture<VoidResult> firstRound = new CompletableFuture<>();
+    private volatile int lowestLevel;
     private int pendingCalls;
     private long lastLogNanos;
 
-    private InitialMemberIdCheck(Caller caller, World.Worker worker, Clock clock, ClusterIdentityFile file) {
+    private InitialMemberIdCheck(
+            Caller caller, World.Worker worker, Clock clock, ClusterIdentityFile file, int ownLevel) {
+        lowestLevel = ownLevel;
         this.caller = caller;
         this.worker = worker;
         this.clock = clock;
@@ -70,8 +73,8 @@ public final class InitialMemberIdCheck {
 
     /** Starts asking the other initial members to confirm this node's ID. The calls are made on the worker thread. */
     public static InitialMemberIdCheck begin(
-            Caller caller, World.Worker worker, Clock clock, ClusterIdentityFile file) {
-        InitialMemberIdCheck check = new InitialMemberIdCheck(caller, worker, clock, file);
+            Caller caller, World.Worker worker, Clock clock, ClusterIdentityFile file, int ownLevel) {
+        InitialMemberIdCheck check = new InitialMemberIdCheck(caller, worker, clock, file, ownLevel);
         worker.execute(check::round);
         return check;
     }
@@ -90,6 +93,11 @@ public final class InitialMemberIdCheck {
      */
     public CompletableFuture<VoidResult> firstRound() {
         return firstRound;
+    }
+
+    /** Returns the lowest level among this node and the members that have confirmed so far, or 0 if it is below 11. */
+    public int lowestLevel() {
+        return lowestLevel;
     }
 
     /** Returns a message that lists the members whose confirmation is still missing. May be called from any thread. */
@@ -129,6 +137,9 @@ public final class InitialMemberIdCheck {
             // Check the responder's ID, because a stale host name may resolve to a different member, whose confirmation
             // would then be counted twice. Older versions send no ID.
             if (reply.length < Long.BYTES || ByteBuffer.wrap(reply).getLong() == member.id()) {
+                boolean hasLevel = reply.length >= Long.BYTES + Integer.BYTES;
+                lowestLevel =
+                        Math.min(lowestLevel, hasLevel ? ByteBuffer.wrap(reply).getInt(Long.BYTES) : 0);
                 agreed.add(member.id());
             }
         } else if (RpcClientUtils.is(CallException.Kind.REFUSED, error)) {

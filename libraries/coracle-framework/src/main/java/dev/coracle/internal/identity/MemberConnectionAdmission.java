@@ -220,7 +220,9 @@ public final class MemberConnectionAdmission implements Admission {
         }
         try {
             directory.change(known -> known.withConfirmed(other.id(), other.incarnation()));
-            responder.answer(new ByteWriter().int64(id).toByteArray());
+            // A running member reports its cluster's level, so that a late founder does not end the cluster's rollback.
+            int level = file.state() == ClusterIdentityFile.State.NEW ? settings.level : file.foundingLevel();
+            responder.answer(new ByteWriter().int64(id).int32(level).toByteArray());
         } catch (StorageException e) {
             responder.unknown(String.valueOf(e.getMessage()));
             if (!directory.isFull()) {

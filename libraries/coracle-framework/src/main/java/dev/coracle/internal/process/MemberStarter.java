@@ -86,7 +86,7 @@ final class MemberStarter {
     void start(MemberConfiguration<?, ?, ?> settings, long deadlineNanos) throws StartException, StorageException {
         ClusterIdentityFile file = directory.member();
         if (protocol.needsConfirmation(file)) {
-            runConfirmed(file);
+            runConfirmed(file, settings.level);
         } else {
             run();
             nodeStart.awaitRestored();
@@ -101,11 +101,12 @@ final class MemberStarter {
      * confirm this member's ID. This method blocks until each of them has been asked once. If that does not yield a
      * majority, the start continues in the background.
      */
-    private void runConfirmed(ClusterIdentityFile file) throws StartException, StorageException {
-        InitialMemberIdCheck check = InitialMemberIdCheck.begin(caller, worker, timing.clock(), file);
+    private void runConfirmed(ClusterIdentityFile file, int level) throws StartException, StorageException {
+        InitialMemberIdCheck check = InitialMemberIdCheck.begin(caller, worker, timing.clock(), file, level);
         node.delayedBy(check::progress);
         CompletableFuture<VoidResult> running = check.confirmed().thenApply(confirmed -> {
             try {
+                directory.change(known -> known.withFoundersOf(check.lowestLevel()));
                 run();
                 return confirmed;
             } catch (StorageException | StartException e) {

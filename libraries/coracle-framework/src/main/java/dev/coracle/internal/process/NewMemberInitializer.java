@@ -94,8 +94,9 @@ final class NewMemberInitializer {
         List<Member> members = cluster.members();
         long incarnation = directory.promisedIncarnation();
         long id = self(members).id();
-        ClusterIdentityFile file =
-                file(Dialect.NATIVE, cluster.clusterId(), id, incarnation, members, addresses(members));
+        ClusterIdentityFile file = file(
+                        Dialect.NATIVE, cluster.clusterId(), id, incarnation, members, addresses(members))
+                .withFoundersOf(Math.min(cluster.level(), settings.level));
         for (int i = 0; i < members.size(); i++) {
             file = file.withConfirmed(
                     members.get(i).id(), cluster.incarnations().get(i));
@@ -108,13 +109,15 @@ final class NewMemberInitializer {
         Dialect dialect = settings.dialect == null ? Dialect.NATIVE : settings.dialect;
         if (settings.mode instanceof MemberConfiguration.Mode.Listed listed) {
             Member me = self(listed.members());
-            return file(
+            ClusterIdentityFile file = file(
                     dialect,
                     newClusterId(dialect, listed.members()),
                     me.id(),
                     incarnation,
                     listed.members(),
                     addresses(listed.members()));
+            // Several initial members learn each other's levels when they confirm their IDs.
+            return listed.members().size() == 1 ? file.withFoundersOf(settings.level) : file;
         }
         if (settings.mode instanceof MemberConfiguration.Mode.Join join) {
             requireOtherAddress(join.addresses());
@@ -128,8 +131,8 @@ final class NewMemberInitializer {
         // first log entry.
         Member only = Member.voter(id, settings.raftAddress);
         long clusterId = newClusterId(dialect, List.of(only));
-        ClusterIdentityFile founded =
-                file(dialect, clusterId, id, incarnation, List.of(only), addresses(List.of(only)));
+        ClusterIdentityFile founded = file(dialect, clusterId, id, incarnation, List.of(only), addresses(List.of(only)))
+                .withFoundersOf(settings.level);
         // For a disk-based state machine, record immediately that all members must support file-based snapshots
         // (checkpoints). The log will record this too, but until then a member with an in-memory state machine could
         // join.
@@ -203,7 +206,8 @@ final class NewMemberInitializer {
                 MemberIds.byId(),
                 ClusterIdentityFile.Past.NONE,
                 settings.isHost() ? CompatibilityVersion.ofHosts(false) : CompatibilityVersion.NONE,
-                settings.kind);
+                settings.kind,
+                0);
     }
 
     private static SortedMap<Long, String> addresses(List<Member> members) {

@@ -69,6 +69,9 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     /** The minimum version for all formats that release ead0210e cannot read. */
     public static final CompatibilityVersion LEVEL_10 = new CompatibilityVersion(10, false, 0);
 
+    /** The minimum version for all formats and replicated rules that release 68db01a5 lacks. */
+    public static final CompatibilityVersion LEVEL_11 = new CompatibilityVersion(11, false, 0);
+
     /**
      * Returns the initial minimum version of a cluster of multi-group hosts, and of each of its groups. The value is
      * stored in snapshots, so it must never change.

@@ -155,7 +155,13 @@ public sealed interface EntryEnvelope {
         /** Entries with this type code or a higher one require {@link CompatibilityVersion#LEVEL_10}. */
         private static final int FIRST_LEVEL_10_TYPE = 18;
 
+        /** Entries with this type code or a higher one require {@link CompatibilityVersion#LEVEL_11}. */
+        private static final int FIRST_LEVEL_11_TYPE = 19;
+
         static OfEffects ofType(int type) {
+            if (type >= FIRST_LEVEL_11_TYPE) {
+                return new OfEffects(CompatibilityVersion.LEVEL_11);
+            }
             if (type >= FIRST_LEVEL_10_TYPE) {
                 return new OfEffects(CompatibilityVersion.LEVEL_10);
             }

@@ -10,8 +10,8 @@ import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.MembershipAndLeaderTracker;
-import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.version.MemberVersionProvider;
 import dev.coracle.node.NodeStatus;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
@@ -48,7 +48,7 @@ public final class MemberStatusProvider {
     private final Heap heap;
     private final LongSupplier sessionBytes;
     private final MemberTiming timing;
-    private final CompatibilityVersion stated;
+    private final MemberVersionProvider versions;
 
     public MemberStatusProvider(
             DeferredRaftNodeReference node,
@@ -66,7 +66,7 @@ public final class MemberStatusProvider {
             Heap heap,
             LongSupplier sessionBytes,
             MemberTiming timing,
-            CompatibilityVersion stated) {
+            MemberVersionProvider versions) {
         this.node = node;
         this.view = view;
         this.storage = storage;
@@ -82,7 +82,7 @@ public final class MemberStatusProvider {
         this.heap = heap;
         this.sessionBytes = sessionBytes;
         this.timing = timing;
-        this.stated = stated;
+        this.versions = versions;
     }
 
     public void status(long deadlineNanos, Reply<RaftStatus> reply) {
@@ -145,7 +145,7 @@ public final class MemberStatusProvider {
                 self,
                 status,
                 libraryVersion(),
-                stated,
+                versions,
                 leaderFor(),
                 storage.usableBytes(),
                 transfers.transfers(),

@@ -14,6 +14,7 @@ import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.ReceiverIdCheck;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.version.MemberVersionProvider;
 import dev.coracle.internal.world.Caller;
 import dev.coracle.node.Vitals;
 import dev.coracle.transport.grpc.CallException;
@@ -87,14 +88,16 @@ public final class MemberStatusRpc {
                 0,
                 List.of(),
                 GroupCounts.UNKNOWN,
-                List.of());
+                List.of(),
+                0,
+                Duration.ZERO);
     }
 
     static MemberReport of(
             Member member,
             RaftStatus status,
             String version,
-            CompatibilityVersion stated,
+            MemberVersionProvider versions,
             Duration leaderFor,
             long usableBytes,
             List<SnapshotTransfer> transfers,
@@ -103,6 +106,7 @@ public final class MemberStatusRpc {
             List<Usage> usage,
             GroupCounts groups,
             List<String> advice) {
+        CompatibilityVersion stated = versions.own();
         return new MemberReport(
                 member,
                 "",
@@ -126,7 +130,9 @@ public final class MemberStatusRpc {
                 sessionBytes,
                 usage,
                 groups,
-                advice);
+                advice,
+                versions.required().level(),
+                versions.rollbackRemaining());
     }
 
     /** Encodes a status report. Omits which member the report describes, because the requester already knows that. */
@@ -178,6 +184,9 @@ public final class MemberStatusRpc {
                 .int32(groups.behind());
         out.int32(report.advice().size());
         report.advice().forEach(out::text);
+        if (stated.covers(CompatibilityVersion.LEVEL_11)) {
+            out.int32(report.requiredLevel()).int64(report.rollbackRemaining().toMillis());
+        }
         return out.toByteArray();
     }
 
@@ -221,6 +230,7 @@ public final class MemberStatusRpc {
                 in.int32("stopped"),
                 in.int32("behind"));
         List<String> advice = in.list("advice", each -> each.text("advice"));
+        boolean hasLevel = stated.covers(CompatibilityVersion.LEVEL_11);
         return new MemberReport(
                 member,
                 "",
@@ -244,6 +254,8 @@ public final class MemberStatusRpc {
                 sessionBytes,
                 usage,
                 groups,
-                advice);
+                advice,
+                hasLevel ? in.int32("requiredLevel") : 0,
+                Duration.ofMillis(hasLevel ? in.int64("rollbackRemaining") : 0));
     }
 }

@@ -9,7 +9,9 @@ import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,19 +46,28 @@ public final class RequiredVersionActivator {
      * Raises the required version as soon as this member leads, and retries once per election timeout.
      */
     public void poll() {
+        pollWhen(() -> CompletableFuture.completedFuture(true));
+    }
+
+    /** Polls like {@link #poll}, but tries to raise the version only when {@code isDue} yields true. */
+    public void pollWhen(Supplier<CompletableFuture<Boolean>> isDue) {
         if (replica.required().covers(version)) {
             return;
         }
         RaftNode running = node.get();
         boolean leads = running != null && node.hasReplayed() && running.view().leader() == node.id();
         if (leads) {
-            gate.pass(
-                    version,
-                    timing.requestDeadlineNanos(),
-                    ReplyCallbackFactory.of(none -> {}, this::explain),
-                    () -> {});
+            var unused = isDue.get().thenAccept(due -> {
+                if (due) {
+                    gate.pass(
+                            version,
+                            timing.requestDeadlineNanos(),
+                            ReplyCallbackFactory.of(none -> {}, this::explain),
+                            () -> {});
+                }
+            });
         }
-        worker.schedule(this::poll, leads ? timing.electionNanos() : timing.tickNanos());
+        worker.schedule(() -> pollWhen(isDue), leads ? timing.electionNanos() : timing.tickNanos());
     }
 
     private void explain(Failure failure) {

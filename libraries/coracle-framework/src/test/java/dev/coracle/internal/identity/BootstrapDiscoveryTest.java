@@ -90,13 +90,13 @@ class BootstrapDiscoveryTest {
     }
 
     private byte[] empty(String address, long incarnation) {
-        return new BootstrapProbeResult.Empty(configuration, address, incarnation, "").encode();
+        return new BootstrapProbeResult.Empty(configuration, address, incarnation, "", 11).encode();
     }
 
     private byte[] member(long clusterId, long incarnationOfSelf) {
         List<Founder> founders = List.of(new Founder(self, incarnationOfSelf), new Founder(B, 2), new Founder(C, 3));
         return new BootstrapProbeResult.InCluster(
-                        configuration, clusterId, configuration.addresses(), founders, List.of(), 0, false)
+                        configuration, clusterId, configuration.addresses(), founders, List.of(), 0, false, 0)
                 .encode();
     }
 
@@ -144,7 +144,7 @@ class BootstrapDiscoveryTest {
     void neitherAStrangerNorAMemberBelowLevel10IsJoined() throws Exception {
         List<String> others = List.of("x:1");
         byte[] stranger = new BootstrapProbeResult.InCluster(
-                        new Configuration("default", others), 78, others, List.of(), List.of(), 0, false)
+                        new Configuration("default", others), 78, others, List.of(), List.of(), 0, false, 0)
                 .encode();
         assertThat(search((address, round) -> address.equals(C) ? null : round < 3 ? stranger : member(CLUSTER, 1)))
                 .isEqualTo(new Outcome.Join(List.of(B)));
@@ -156,12 +156,12 @@ class BootstrapDiscoveryTest {
         Configuration given = new Configuration("n", List.of(B));
         assertThat(BootstrapProbeResult.decode(HexFormat.of()
                         .parseHex("01000000016e0000000100000003623a3100000003633a3100000000000000070000000178")))
-                .isEqualTo(new BootstrapProbeResult.Empty(given, C, 7, "x"));
+                .isEqualTo(new BootstrapProbeResult.Empty(given, C, 7, "x", 0));
         assertThat(BootstrapProbeResult.decode(HexFormat.of()
                         .parseHex("02000000016e0000000100000003623a31000000000000004d0000000100000003633a31"
                                 + "0000000100000003623a310000000000000007")))
                 .isEqualTo(new BootstrapProbeResult.InCluster(
-                        given, CLUSTER, List.of(C), List.of(new Founder(B, 7)), List.of(), 0, false));
+                        given, CLUSTER, List.of(C), List.of(new Founder(B, 7)), List.of(), 0, false, 0));
     }
 
     @Test
@@ -171,10 +171,10 @@ class BootstrapDiscoveryTest {
                 "02000000016e0000000100000003623a31000000000000004d0000000000000000" + "000000010000000000000004";
         assertThat(BootstrapProbeResult.decode(HexFormat.of().parseHex(older)))
                 .isEqualTo(new BootstrapProbeResult.InCluster(
-                        given, CLUSTER, List.of(), List.of(), List.of(4L), 0, false));
+                        given, CLUSTER, List.of(), List.of(), List.of(4L), 0, false, 0));
 
-        String reply = older + "0000000000000009" + "01";
-        var member = new BootstrapProbeResult.InCluster(given, CLUSTER, List.of(), List.of(), List.of(4L), 9, true);
+        String reply = older + "0000000000000009" + "01" + "0000000b";
+        var member = new BootstrapProbeResult.InCluster(given, CLUSTER, List.of(), List.of(), List.of(4L), 9, true, 11);
         assertThat(HexFormat.of().formatHex(member.encode())).isEqualTo(reply);
         assertThat(BootstrapProbeResult.decode(HexFormat.of().parseHex(reply + "ff")))
                 .isEqualTo(member);

@@ -52,7 +52,9 @@ class SafeStopEvaluatorTest {
                 0,
                 List.of(),
                 GroupCounts.UNKNOWN,
-                List.of());
+                List.of(),
+                11,
+                Duration.ZERO);
     }
 
     private void runs(long host, long leader, List<Long> voters, String unreadyReason, String... warnings) {

@@ -42,7 +42,7 @@ class LowestLevelTest {
 
             cluster.startListed(members.get(2), members);
             Path file = cluster.directory(Cluster.nameOf(3)).resolve("cluster");
-            Await.until(() -> Files.readString(file).contains("lowest-level=10"));
+            Await.until(() -> Files.readString(file).contains("lowest-level=11"));
         }
     }
 

@@ -8,13 +8,29 @@ import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
+import dev.coracle.raft.Check;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Proposes the framework's own entries about effects, as well as empty barrier entries, to a group's Raft node.
  * Proposals fail unless this member is the leader. Thread-safe.
+ *
+ * @param logged supplies the minimum version that the group's log requires, as of the last applied entry
  */
-public record EffectEntryProposer(DeferredRaftNodeReference node, MemberTiming timing, EntryTimestampClock clock) {
+public record EffectEntryProposer(
+        DeferredRaftNodeReference node,
+        MemberTiming timing,
+        EntryTimestampClock clock,
+        Supplier<CompatibilityVersion> logged) {
+    /**
+     * Returns whether this member has applied the group's switch to level 11. If so, every entry that it proposes from
+     * now on is applied under that level.
+     */
+    public boolean isAtLevel11() {
+        return logged.get().covers(CompatibilityVersion.LEVEL_11);
+    }
+
     long nowMillis() {
         return clock.nowMillis();
     }
@@ -24,7 +40,11 @@ public record EffectEntryProposer(DeferredRaftNodeReference node, MemberTiming t
     }
 
     void propose(EffectLogEntry entry, long deadlineNanos, Reply<@Nullable Object> reply) {
-        propose(entry.encode(), deadlineNanos, reply);
+        byte[] data = entry.encode();
+        Check.that(
+                isAtLevel11() || !EntryEnvelope.RequireVersion.in(data).covers(CompatibilityVersion.LEVEL_11),
+                "an entry of level 11 is proposed before the group has switched to that level");
+        propose(data, deadlineNanos, reply);
     }
 
     void propose(byte[] data, long deadlineNanos, Reply<@Nullable Object> reply) {

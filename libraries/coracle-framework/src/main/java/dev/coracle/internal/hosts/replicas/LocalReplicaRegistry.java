@@ -147,6 +147,14 @@ public final class LocalReplicaRegistry {
         }
     }
 
+    /** Tells the running replicas that the hosts require level 11. */
+    public void onHostsRaised() {
+        for (ReplicaLifecycleManager lifecycle : own.values()) {
+            Optional.ofNullable(lifecycle.running())
+                    .ifPresent(engine -> engine.effects().onHostsRaised());
+        }
+    }
+
     /**
      * Removes a deleted group from this registry and stops its replica. When the replica has stopped, the returned
      * future completes with the IDs of the voters in the replica's last known configuration.

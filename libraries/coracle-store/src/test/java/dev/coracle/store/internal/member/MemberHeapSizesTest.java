@@ -42,7 +42,9 @@ class MemberHeapSizesTest {
                 0,
                 List.of(),
                 GroupCounts.UNKNOWN,
-                List.of());
+                List.of(),
+                11,
+                Duration.ZERO);
         heaps.note(round, List.of(report));
     }
 

@@ -36,5 +36,5 @@ public record Handshake(
      * The level of this release, which is the version of Coracle's formats. Handshakes and requests state it, so that a
      * later release can recognize the senders that it no longer serves.
      */
-    public static final int LEVEL = 10;
+    public static final int LEVEL = 11;
 }
