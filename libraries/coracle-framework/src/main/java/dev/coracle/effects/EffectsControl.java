@@ -65,8 +65,9 @@ public interface EffectsControl {
      * <p>Accepting the gap does not repair it. Messages that the recipient has lost are not sent again. Messages that
      * the recipient has applied stay applied, even if the sender has lost the commands that sent them.
      *
-     * <p>Delivery also stops if a restored group has messages for a recipient that no longer exists. In that case, this
-     * method returns the waiting messages to the sender.
+     * <p>Delivery also stops if a restored group has messages for a recipient that no longer exists, or if the recipient
+     * was deleted while it could not respond. In those cases, this method returns the waiting messages to the sender,
+     * although the recipient may have applied them. Messages to a set of shards are returned once each shard's gap is accepted.
      *
      * @param group the name of the recipient, such as {@code accounts/3}
      * @return a future that completes when the gap has been accepted, or fails if there is no such gap

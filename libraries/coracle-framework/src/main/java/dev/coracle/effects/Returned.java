@@ -11,7 +11,10 @@ public final class Returned {
     public enum Kind {
         /** The recipient refused the message or does not exist. The message was not applied. */
         REFUSED,
-        /** The recipient was deleted before it acknowledged the message. The message may have been applied. */
+        /**
+         * The recipient was deleted before it acknowledged the message. The message may have been applied only if an
+         * operator has accepted a {@link Gap}, or if the cluster did not require level 11 yet.
+         */
         RECIPIENT_DELETED
     }
 

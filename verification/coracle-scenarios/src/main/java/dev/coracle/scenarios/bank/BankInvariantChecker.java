@@ -12,6 +12,7 @@ import dev.coracle.scenarios.operations.BackupAttempt;
 import dev.coracle.scenarios.operations.GroupLifecycleChange;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -57,6 +58,7 @@ final class BankInvariantChecker implements AdminOperationListener {
     private final Map<String, List<Booking>> read = new TreeMap<>();
     private final Map<String, LastEvent> lastEvents = new HashMap<>();
     private final List<Deleted> deleted = new ArrayList<>();
+    private final Set<String> deletedInDoubt = new HashSet<>();
 
     BankInvariantChecker(Consumer<String> diary) {
         this.diary = diary;
@@ -127,6 +129,7 @@ final class BankInvariantChecker implements AdminOperationListener {
     @Override
     public synchronized void onDeletedInDoubt(String group) {
         transfers.onMessagesDropped(group, addressee -> true);
+        deletedInDoubt.add(group);
         ledger.onDeleted(group);
     }
 
@@ -181,7 +184,7 @@ final class BankInvariantChecker implements AdminOperationListener {
     @Override
     public synchronized void onGap(Gap gap) {
         diary.accept(gap.toString());
-        if (!ledger.mayDisagree(gap.sender(), gap.recipient())) {
+        if (!ledger.mayDisagree(gap.sender(), gap.recipient()) && !deletedInDoubt.contains(gap.recipient())) {
             findings.add("two groups of one moment have a " + gap);
         }
         transfers.onGap(gap.sender(), gap.recipient());

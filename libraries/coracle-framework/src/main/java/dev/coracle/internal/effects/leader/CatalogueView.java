@@ -56,4 +56,12 @@ public interface CatalogueView {
     default boolean isDeletedDeclaration(String name) {
         return false;
     }
+
+    /**
+     * Returns whether the deleted group with this ID, or the deleted set whose first shard had it, may have applied
+     * messages that are still pending at their senders.
+     */
+    default boolean isInDoubt(long id) {
+        return false;
+    }
 }

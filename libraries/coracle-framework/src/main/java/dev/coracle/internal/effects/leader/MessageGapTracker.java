@@ -26,6 +26,10 @@ public final class MessageGapTracker {
             GAP + ": the sender was restored or recovered, and the recipient is gone. Restore the recipient"
                     + " from the same backup, or have the messages returned with `cluster effects --accept-gap`";
 
+    static final String DELETED_IN_DOUBT =
+            "the recipient was deleted before it could confirm which messages it had applied. Check the pending messages"
+                    + " against your data, and then have them returned with `cluster effects --accept-gap`";
+
     private record Found(long recipientCluster, EffectLogEntry.CloseGap ends) {}
 
     private final EffectState state;
@@ -59,7 +63,7 @@ public final class MessageGapTracker {
 
     /** Asks a recipient for the last message that it received from this group, and records whether there is a gap. */
     void compare(String group, long deadlineNanos, Reply<?> reply, Runnable next) {
-        if (!state.origin().hasBegun() || addresses.awaitsRestore(group)) {
+        if (!state.origin().hasBegun() || addresses.awaitsOperator(group)) {
             next.run();
             return;
         }
@@ -128,13 +132,13 @@ public final class MessageGapTracker {
                         address.name(),
                         state.lastMessageUpTo(address.name(), EffectId.NONE),
                         EffectId.NONE,
-                        RECIPIENT_GONE)));
+                        addresses.describeGap(address.name()))));
         return gaps;
     }
 
     private boolean isGone(OutboxQueueId address) {
         return address.kind() == OutboxQueueId.Kind.GROUP
-                && addresses.awaitsRestore(address.name())
+                && addresses.awaitsOperator(address.name())
                 && !state.acceptsGap(address.name());
     }
 

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * been deleted, its pending messages are returned to the sending group as undeliverable.
  *
  * <p>If the sending group was restored from a backup, messages for a missing recipient are not returned automatically.
- * The recipient may soon be restored from the same backup, and may already have applied some of the messages.
+ * The recipient may soon be restored from the same backup, and may already have applied some of the messages. Nor are
+ * they returned if the recipient's deletion is {@linkplain CatalogueView#isInDoubt in doubt}.
  */
 public final class MessageRecipientIdRecorder {
     /** The maximum number of message recipients whose outdated group IDs are corrected in one pass. */
@@ -137,7 +138,7 @@ public final class MessageRecipientIdRecorder {
         EffectLogEntry entry = catalogue.has(name) ? correction(name, catalogue) : null;
         if (entry == null) {
             next.run();
-        } else if (awaitsRestore(name, catalogue) && !mayForget(name)) {
+        } else if (awaitsOperator(name, catalogue) && !mayForget(name)) {
             reply.failed(ReplyCallbackFactory.refused(
                     "\"" + state.origin().group() + "\" still has messages for an earlier group named \"" + name
                             + "\"; have them returned with `cluster effects --accept-gaps`"));
@@ -150,11 +151,27 @@ public final class MessageRecipientIdRecorder {
     }
 
     /**
-     * Returns whether this group is waiting for the named message recipient to be restored. That is the case if this
-     * group was restored from a backup and the recipient no longer exists. Thread-safe.
+     * Returns whether this group must keep its messages for a recipient that no longer exists, because the recipient may
+     * have applied them. Thread-safe.
      */
-    boolean awaitsRestore(String group) {
-        return awaitsRestore(GroupNames.setOf(group), recipients.catalogue());
+    boolean awaitsOperator(String group) {
+        return awaitsOperator(GroupNames.setOf(group), recipients.catalogue());
+    }
+
+    /** Returns the description of the gap to a recipient for which this group {@linkplain #awaitsOperator waits}. */
+    String describeGap(String group) {
+        RecipientNameBinding binding = state.bindingOf(GroupNames.setOf(group));
+        return binding != null && isInherited(binding, recipients.catalogue())
+                ? MessageGapTracker.RECIPIENT_GONE
+                : MessageGapTracker.DELETED_IN_DOUBT;
+    }
+
+    /** Returns whether the operator has accepted the gap to each shard that has pending messages, as all are returned together. */
+    private boolean acceptsAllGaps(String name) {
+        return state.pendingAddresses().stream()
+                .filter(address -> address.kind() == OutboxQueueId.Kind.GROUP
+                        && GroupNames.setOf(address.name()).equals(name))
+                .allMatch(address -> state.acceptsGap(address.name()));
     }
 
     /**
@@ -165,8 +182,10 @@ public final class MessageRecipientIdRecorder {
         String name = GroupNames.setOf(batch.address().name());
         CatalogueView known = recipients.catalogue();
         Group first = known.first(name);
-        if (batch.address().kind() == OutboxQueueId.Kind.GROUP && !batch.acceptsGap() && awaitsRestore(name, known)) {
-            reply.failed(ReplyCallbackFactory.refused(MessageGapTracker.RECIPIENT_GONE));
+        if (batch.address().kind() == OutboxQueueId.Kind.GROUP
+                && awaitsOperator(name, known)
+                && !acceptsAllGaps(name)) {
+            reply.failed(ReplyCallbackFactory.refused(describeGap(name)));
             return;
         } else if (batch.address().kind() == OutboxQueueId.Kind.GROUP
                 || !recipients.mayBeDeleted()
@@ -281,9 +300,11 @@ public final class MessageRecipientIdRecorder {
         return first.id() > binding.group() && !(isInherited(binding, catalogue) && (isRestored(first) || isOwnSet));
     }
 
-    private boolean awaitsRestore(String name, CatalogueView catalogue) {
+    private boolean awaitsOperator(String name, CatalogueView catalogue) {
         RecipientNameBinding binding = state.bindingOf(name);
-        return binding != null && isInherited(binding, catalogue) && hasLostRecipient(name, binding, catalogue);
+        return binding != null
+                && (isInherited(binding, catalogue) || catalogue.isInDoubt(binding.group()))
+                && hasLostRecipient(name, binding, catalogue);
     }
 
     /**
@@ -298,7 +319,7 @@ public final class MessageRecipientIdRecorder {
                     RecipientNameBinding binding = state.bindingOf(name);
                     return binding != null
                             && hasLostRecipient(name, binding, catalogue)
-                            && !awaitsRestore(name, catalogue);
+                            && !awaitsOperator(name, catalogue);
                 });
     }
 
@@ -312,7 +333,7 @@ public final class MessageRecipientIdRecorder {
             return;
         }
         List<EffectLogEntry> corrections = state.recipients().stream()
-                .filter(name -> !awaitsRestore(name, catalogue) || mayForget(name))
+                .filter(name -> !awaitsOperator(name, catalogue) || mayForget(name))
                 .flatMap(name -> Stream.ofNullable(correction(name, catalogue)))
                 .limit(MAX_CORRECTIONS)
                 .toList();

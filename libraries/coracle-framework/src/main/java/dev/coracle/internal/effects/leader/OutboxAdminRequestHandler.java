@@ -26,7 +26,11 @@ public record OutboxAdminRequestHandler(
     void perform(OutboxAdminTask task, long deadlineNanos, Reply<EffectsStatus> reply) {
         // Let the leader check its timers, because some may have become due if the clock was set forward.
         wakeLeader.run();
-        if (task.action() != OutboxAdminTask.Action.STATUS && state.origin().hasBegun()) {
+        // Only a group with an identity can log its closure. Without that, a new leader could accept a first message.
+        boolean logsClosure = task.action() == OutboxAdminTask.Action.CLOSE && proposals.isAtLevel11();
+        if (logsClosure
+                || (task.action() != OutboxAdminTask.Action.STATUS
+                        && state.origin().hasBegun())) {
             beginPolicy.beforeOperator(deadlineNanos, reply, () -> act(task, deadlineNanos, reply));
         } else {
             act(task, deadlineNanos, reply);

@@ -45,7 +45,7 @@ public record GroupAdminOperations(
         SurvivingReplicaVerifier survivors = new SurvivingReplicaVerifier(host, updater, replicas, files, diskWorker);
         return new GroupAdminOperations(
                 new GroupCreator(updater, replicas, types, random),
-                new GroupDeleter(updater, leaders, replicas::hasEffects),
+                new GroupDeleter(updater, leaders, replicas::hasEffects, replicas::requiresLevel11),
                 new ReplicaRepair(host, updater, replicas),
                 survivors,
                 new GroupRecoverer(host, updater, survivors, contacts, caller, random),

@@ -26,13 +26,20 @@ public final class GroupDeleter {
     private final GroupCatalogueUpdater updater;
     private final GroupLeaderTaskSender leaders;
     private final BooleanSupplier hasEffects;
+    private final BooleanSupplier isAtLevel11;
 
     /**
      * Creates a deleter.
      *
      * @param hasEffects tells whether any group in this cluster may have pending effects
+     * @param isAtLevel11 tells whether the hosts require level 11, so that all senders respect a deletion in doubt
      */
-    GroupDeleter(GroupCatalogueUpdater updater, GroupLeaderTaskSender leaders, BooleanSupplier hasEffects) {
+    GroupDeleter(
+            GroupCatalogueUpdater updater,
+            GroupLeaderTaskSender leaders,
+            BooleanSupplier hasEffects,
+            BooleanSupplier isAtLevel11) {
+        this.isAtLevel11 = isAtLevel11;
         this.updater = updater;
         this.leaders = leaders;
         this.hasEffects = hasEffects;
@@ -155,7 +162,11 @@ public final class GroupDeleter {
             }
             id = first.id();
             drain.compareWith(state);
-            return new GroupCatalogueCommand.Delete(name, id, first.created());
+            boolean inDoubt = drain.isInDoubt() && isAtLevel11.getAsBoolean();
+            if (inDoubt) {
+                drain.reportDoubt();
+            }
+            return new GroupCatalogueCommand.Delete(name, id, first.created(), inDoubt);
         }
 
         /**

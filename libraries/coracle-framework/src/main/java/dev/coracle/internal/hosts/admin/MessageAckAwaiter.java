@@ -22,7 +22,8 @@ import java.util.function.Consumer;
  * Waits until senders have logged the acknowledgements of all messages that a closed group or shard set has applied. Its
  * deletion would otherwise return those messages too. An instance is used once, on the root group's worker thread.
  *
- * <p>A closed group that does not respond is not waited for, because a broken group must remain deletable.
+ * <p>A closed group that does not respond is not waited for, because a broken group must remain deletable. See
+ * {@link #hasHeardAll}.
  */
 final class MessageAckAwaiter {
     private final GroupCatalogueUpdater updater;
@@ -38,6 +39,9 @@ final class MessageAckAwaiter {
     /** The identities of those groups that have responded, by name. */
     private final Map<String, Long> identities = new HashMap<>();
 
+    /** The number of closed groups that have not responded to all queries. */
+    private int unanswered;
+
     MessageAckAwaiter(GroupCatalogueUpdater updater, GroupLeaderTaskSender leaders, long endNanos) {
         this.updater = updater;
         this.leaders = leaders;
@@ -47,6 +51,7 @@ final class MessageAckAwaiter {
     /** Passes {@code next} the names of the groups that the wait has ended without. */
     void run(List<GroupMetadata> closed, Consumer<Set<String>> next) {
         List<Request<List<String>>> peers = new ArrayList<>();
+        unanswered = closed.size();
         leaders.sendAll(
                 closed.stream()
                         .map(group -> request(group, EffectQueryTask.positionsOf(group.name()), known -> {
@@ -55,7 +60,9 @@ final class MessageAckAwaiter {
                                     .forEach(
                                             (sender, last) -> applied.computeIfAbsent(sender, absent -> new TreeMap<>())
                                                     .put(group.name(), last));
-                            if (!known.received().isEmpty()) {
+                            if (known.received().isEmpty()) {
+                                unanswered--;
+                            } else {
                                 peers.add(request(group, EffectQueryTask.peers(), names -> addSenders(group, names)));
                             }
                         }))
@@ -64,7 +71,13 @@ final class MessageAckAwaiter {
                 () -> leaders.sendAll(peers, endNanos, () -> poll(next)));
     }
 
+    /** Returns whether every closed group has reported its senders and the messages that it has applied. */
+    boolean hasHeardAll() {
+        return unanswered == 0;
+    }
+
     private void addSenders(GroupMetadata recipient, List<String> names) {
+        unanswered--;
         names.stream()
                 .filter(name -> !name.equals(GroupNames.setOf(recipient.name())))
                 .flatMap(name -> updater.state().all(name).stream())

@@ -82,7 +82,9 @@ public final class MessageGapMonitor {
      */
     private MessageGapFinder search(GroupCatalogueState state, boolean ofAll) {
         boolean sends = hasEffects.getAsBoolean();
-        return new MessageGapFinder(leaders, state, group -> sends && (ofAll || allRestored || group.isRestored()));
+        boolean anyMayHaveGap =
+                ofAll || allRestored || !state.deletions().inDoubt().isEmpty();
+        return new MessageGapFinder(leaders, state, group -> sends && (anyMayHaveGap || group.isRestored()));
     }
 
     /**

@@ -12,15 +12,18 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * The catalogue's records of deleted groups. Neither collection is ever modified.
+ * The catalogue's records of deleted groups. No collection is ever modified.
  *
  * @param pending the deletions that are not complete yet, by group name; these names cannot be reused
  * @param declared the names of deleted groups and shard sets that the application had declared at startup. They are
  *     remembered so that the declaration does not recreate them.
+ * @param inDoubt the IDs of the deleted groups, or of the first shards of deleted sets, that may have applied messages
+ *     which were still pending at their senders. Such deletions are rare, so the IDs are kept forever
  */
-public record DeletedGroupRecords(SortedMap<String, PendingGroupDeletion> pending, SortedSet<String> declared) {
-    static final DeletedGroupRecords NONE =
-            new DeletedGroupRecords(Collections.emptySortedMap(), Collections.emptySortedSet());
+public record DeletedGroupRecords(
+        SortedMap<String, PendingGroupDeletion> pending, SortedSet<String> declared, SortedSet<Long> inDoubt) {
+    static final DeletedGroupRecords NONE = new DeletedGroupRecords(
+            Collections.emptySortedMap(), Collections.emptySortedSet(), Collections.emptySortedSet());
 
     /**
      * Returns the hosts that have yet to stop a replica of the named deleted group or shard set. Returns an empty list
@@ -45,7 +48,7 @@ public record DeletedGroupRecords(SortedMap<String, PendingGroupDeletion> pendin
         SortedMap<String, PendingGroupDeletion> next = new TreeMap<>(pending);
         changed.forEach(deletion -> next.put(deletion.metadata().name(), deletion));
         next.values().removeIf(PendingGroupDeletion::isComplete);
-        return new DeletedGroupRecords(next, declared);
+        return new DeletedGroupRecords(next, declared, inDoubt);
     }
 
     DeletedGroupRecords withDeclared(String name, boolean listed) {
@@ -56,7 +59,13 @@ public record DeletedGroupRecords(SortedMap<String, PendingGroupDeletion> pendin
         if (!next.remove(name)) {
             next.add(name);
         }
-        return new DeletedGroupRecords(pending, next);
+        return new DeletedGroupRecords(pending, next, inDoubt);
+    }
+
+    DeletedGroupRecords withInDoubt(List<Long> ids) {
+        SortedSet<Long> next = new TreeSet<>(inDoubt);
+        next.addAll(ids);
+        return new DeletedGroupRecords(pending, declared, next);
     }
 
     void write(ByteWriter out) {
@@ -65,7 +74,8 @@ public record DeletedGroupRecords(SortedMap<String, PendingGroupDeletion> pendin
 
     static DeletedGroupRecords read(ByteReader in) throws MalformedException {
         List<PendingGroupDeletion> pending = in.list("deletions", PendingGroupDeletion::read);
-        return new DeletedGroupRecords(NONE.pending, new TreeSet<>(in.list("declared", each -> each.text("name"))))
+        return new DeletedGroupRecords(
+                        NONE.pending, new TreeSet<>(in.list("declared", each -> each.text("name"))), NONE.inDoubt)
                 .with(pending);
     }
 }

@@ -200,7 +200,8 @@ public final class GroupCatalogue implements StateMachine<GroupCatalogueCommand,
                         && first.id() == command.id()
                         && first.created() == command.created()
                         && GroupNames.setOf(command.name()).equals(command.name()),
-                () -> new GroupCatalogueCommandApplier(state).delete(command.name(), state.all(command.name())));
+                () -> new GroupCatalogueCommandApplier(state)
+                        .delete(command.name(), state.all(command.name()), command.inDoubt()));
     }
 
     /**

@@ -22,13 +22,16 @@ public sealed interface GroupCatalogueCommand {
     /**
      * The codec for the commands that change the cluster's list of groups. Every command except {@link Declare} and
      * {@link Forget} requires the format version that introduced replica placement, so that it is never sent to older
-     * hosts that cannot decode it.
+     * hosts that cannot decode it. A {@link Delete} in doubt requires level 11.
      */
     final class Coding implements Codec.Plain<GroupCatalogueCommand>, LeveledCodec<GroupCatalogueCommand> {
         private Coding() {}
 
         @Override
         public int levelOf(GroupCatalogueCommand command) {
+            if (command instanceof Delete delete && delete.inDoubt) {
+                return CompatibilityVersion.LEVEL_11.level();
+            }
             return command instanceof Declare || command instanceof Forget ? 0 : CompatibilityVersion.PLACEMENT.level();
         }
 
@@ -52,7 +55,8 @@ public sealed interface GroupCatalogueCommand {
                     case Settle.TAG -> Settle.read(in);
                     case Pause.TAG -> new Pause(in.bool("paused"));
                     case Create.TAG -> Create.read(in);
-                    case Delete.TAG -> new Delete(in.text("name"), in.int64("id"), in.bool("created"));
+                    case Delete.TAG, Delete.IN_DOUBT_TAG ->
+                        new Delete(in.text("name"), in.int64("id"), in.bool("created"), tag == Delete.IN_DOUBT_TAG);
                     case Dropped.TAG -> Dropped.read(in);
                     case Reserve.TAG -> new Reserve(in.int64("firstKey"), in.int32("count"));
                     case Found.TAG -> Found.read(in);
@@ -263,13 +267,16 @@ public sealed interface GroupCatalogueCommand {
      * Deletes a group or a shard set. The command takes effect only if {@code id} and {@code created} still match the
      * {@linkplain GroupCatalogueState#first catalogue record of the group, or of the set's first shard}.
      * {@code created} is true for a group that was created at run time rather than declared.
+     *
+     * @param inDoubt whether the group may have applied messages that are still pending at their senders
      */
-    record Delete(String name, long id, boolean created) implements GroupCatalogueCommand {
+    record Delete(String name, long id, boolean created, boolean inDoubt) implements GroupCatalogueCommand {
         private static final int TAG = 8;
+        private static final int IN_DOUBT_TAG = 12;
 
         @Override
         public void write(ByteWriter out) {
-            out.int8(TAG).text(name).int64(id).bool(created);
+            out.int8(inDoubt ? IN_DOUBT_TAG : TAG).text(name).int64(id).bool(created);
         }
     }
 

@@ -121,12 +121,15 @@ final class GroupCatalogueCommandApplier {
         }
     }
 
-    GroupCatalogueState delete(String name, List<GroupMetadata> groups) {
+    GroupCatalogueState delete(String name, List<GroupMetadata> groups, boolean inDoubt) {
         deleted = groups;
         setShards(name, 0);
         deletions = deletions
                 .with(groups.stream().map(PendingGroupDeletion::of).toList())
                 .withDeclared(name, !groups.get(0).created());
+        if (inDoubt) {
+            deletions = deletions.withInDoubt(List.of(groups.get(0).id()));
+        }
         return state();
     }
 

@@ -65,7 +65,10 @@ public record GroupCatalogueState(
      * The encoding version that can also represent deleted groups, restored groups, and groups created at run time.
      * This version is written only if the cluster's catalogue of groups has such a group.
      */
-    private static final int VERSION = 3;
+    private static final int WITH_DELETIONS = 3;
+
+    /** The encoding version of level 11, which is written only once a deletion is {@linkplain #isInDoubt in doubt}. */
+    private static final int WITH_DOUBTS = 4;
 
     /**
      * Returns the initial catalogue for a cluster of one host, into which the named groups are about to be restored.
@@ -80,7 +83,8 @@ public record GroupCatalogueState(
                 names.size() + 1L,
                 1,
                 false,
-                new DeletedGroupRecords(DeletedGroupRecords.NONE.pending(), new TreeSet<>(names)));
+                new DeletedGroupRecords(
+                        DeletedGroupRecords.NONE.pending(), new TreeSet<>(names), DeletedGroupRecords.NONE.inDoubt()));
     }
 
     private static void requireDistinctNumbers(Collection<GroupMetadata> groups, long nextGroup, long nextKey) {
@@ -220,6 +224,11 @@ public record GroupCatalogueState(
         return deletions.declared().contains(name);
     }
 
+    @Override
+    public boolean isInDoubt(long id) {
+        return deletions.inDoubt().contains(id);
+    }
+
     /**
      * Returns a description of how a declaration conflicts with the existing group or shard set of that name, or null
      * if there is no conflict.
@@ -244,11 +253,20 @@ public record GroupCatalogueState(
         return shards == 0 ? "a single group" : "a set of " + shards + (shards == 1 ? " shard" : " shards");
     }
 
+    /** Returns the oldest encoding version that can represent this catalogue. */
+    private int version() {
+        if (!deletions.inDoubt().isEmpty()) {
+            return WITH_DOUBTS;
+        }
+        if (!deletions.isEmpty()
+                || groups.values().stream().anyMatch(group -> group.created() || group.seed() != null)) {
+            return WITH_DELETIONS;
+        }
+        return paused || hasAssignments() ? WITH_ASSIGNMENTS : FIRST_VERSION;
+    }
+
     public byte[] encode() {
-        int version = !deletions.isEmpty()
-                        || groups.values().stream().anyMatch(group -> group.created() || group.seed() != null)
-                ? VERSION
-                : paused || hasAssignments() ? WITH_ASSIGNMENTS : FIRST_VERSION;
+        int version = version();
         ByteWriter out =
                 new ByteWriter().int8(version).ids(hosts).int64(nextGroup).int64(nextKey);
         out.int32(groups.size());
@@ -258,8 +276,11 @@ public record GroupCatalogueState(
         if (version >= WITH_ASSIGNMENTS) {
             out.bool(paused);
         }
-        if (version == VERSION) {
+        if (version >= WITH_DELETIONS) {
             deletions.write(out);
+        }
+        if (version >= WITH_DOUBTS) {
+            out.ids(deletions.inDoubt());
         }
         return out.toByteArray();
     }
@@ -268,7 +289,7 @@ public record GroupCatalogueState(
         ByteReader in = new ByteReader(bytes);
         int version = in.int8("version");
         ByteReader.require(
-                version >= FIRST_VERSION && version <= VERSION,
+                version >= FIRST_VERSION && version <= WITH_DOUBTS,
                 "version",
                 version + " is not known here, update this node");
         List<Long> hosts = in.ids("hosts");
@@ -284,7 +305,11 @@ public record GroupCatalogueState(
             ByteReader.require(shards.put(in.text("set"), in.int32("shards")) == null, "sets", "a name occurs twice");
         }
         boolean paused = version >= WITH_ASSIGNMENTS && in.bool("paused");
-        DeletedGroupRecords deletions = version == VERSION ? DeletedGroupRecords.read(in) : DeletedGroupRecords.NONE;
+        DeletedGroupRecords deletions =
+                version >= WITH_DELETIONS ? DeletedGroupRecords.read(in) : DeletedGroupRecords.NONE;
+        if (version >= WITH_DOUBTS) {
+            deletions = deletions.withInDoubt(in.ids("inDoubt"));
+        }
         in.end("catalogue");
         try {
             requireDistinctNumbers(groups.values(), nextGroup, nextKey);

@@ -16,6 +16,7 @@ import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.member.RaftMemberComponents;
 import dev.coracle.internal.records.ClientSchema;
 import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.GroupTypeSettings;
 import dev.coracle.node.StorageException;
 import java.util.HashMap;
@@ -145,6 +146,11 @@ public final class LocalReplicaRegistry {
                         .ifPresent(engine -> engine.effects().onDeletion());
             }
         }
+    }
+
+    /** Returns whether the hosts require level 11, as far as this host knows. */
+    public boolean requiresLevel11() {
+        return factory.required().covers(CompatibilityVersion.LEVEL_11);
     }
 
     /** Tells the running replicas that the hosts require level 11. */

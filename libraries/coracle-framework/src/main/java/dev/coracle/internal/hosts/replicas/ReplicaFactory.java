@@ -350,6 +350,10 @@ public final class ReplicaFactory {
         return root.identity().clusterId();
     }
 
+    CompatibilityVersion required() {
+        return rootGate.required();
+    }
+
     private SplittableRandom newRandom() {
         synchronized (random) {
             return random.split();

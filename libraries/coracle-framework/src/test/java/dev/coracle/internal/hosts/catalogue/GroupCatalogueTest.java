@@ -5,14 +5,17 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.raft.ConfState;
 import dev.coracle.testsupport.Mutations;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -183,7 +186,7 @@ class GroupCatalogueTest {
                 new GroupRestorePlan("copy", 0, 77, (key + 3) << 32 | 2, new RestoreSourceReplica(key + 3, 0), 2);
         List<GroupCatalogueCommand> commands = List.of(
                 create("t", key),
-                new GroupCatalogueCommand.Delete("carts", 2, false),
+                new GroupCatalogueCommand.Delete("carts", 2, false, false),
                 dropped("carts/0", 2, 1, 3),
                 new GroupCatalogueCommand.Reserve(key + 3, 1),
                 new GroupCatalogueCommand.Found(
@@ -205,9 +208,34 @@ class GroupCatalogueTest {
     }
 
     @Test
+    void aDeletionInDoubtOutlivesItsReplicasAndNeedsLevel11() throws Exception {
+        voters(1L);
+        catalogue.apply(create("t", 1));
+        GroupCatalogueCommand delete =
+                GroupCatalogueCommand.CODEC.decode(HexFormat.of().parseHex("0c0000000174000000000000000101"));
+        assertEquals(new GroupCatalogueCommand.Delete("t", 1, true, true), delete);
+        assertEquals(
+                11,
+                CompatibilityVersion.needed(delete, GroupCatalogueCommand.CODEC, 0, 0)
+                        .level());
+        catalogue.apply(delete);
+        catalogue.apply(dropped("t", 1, 1, 1));
+
+        String snapshot = "0400000001000000000000000100000000000000020000000000000002000000000000000000"
+                + "0000000000000000000000010000000000000001";
+        assertEquals(snapshot, HexFormat.of().formatHex(catalogue.state().encode()));
+        assertEquals(
+                Set.of(1L),
+                GroupCatalogueState.decode(HexFormat.of().parseHex(snapshot))
+                        .deletions()
+                        .inDoubt());
+        assertEquals(1, catalogue.state().forClients().encode()[0]);
+    }
+
+    @Test
     void lateCopiesBringNoDeletedGroupBack() {
         List<GroupCatalogueCommand> commands = live();
-        catalogue.apply(new GroupCatalogueCommand.Delete("t", 4, true));
+        catalogue.apply(new GroupCatalogueCommand.Delete("t", 4, true, false));
         Stream.of(1L, 2L).forEach(host -> catalogue.apply(dropped("t", 4, host, 3)));
         Stream.of(1L, 2L, 3L, 4L).forEach(host -> {
             catalogue.apply(dropped("carts/0", 2, host, 3));
@@ -227,7 +255,7 @@ class GroupCatalogueTest {
         voters(1L);
         catalogue.apply(create("t", 1));
         voters(1L, 2L, 3L);
-        catalogue.apply(new GroupCatalogueCommand.Delete("t", 1, true));
+        catalogue.apply(new GroupCatalogueCommand.Delete("t", 1, true, false));
         catalogue.apply(dropped("t", 1, 2, 1));
         catalogue.apply(dropped("t", 1, 3, 0));
         assertEquals(
