@@ -92,6 +92,7 @@ final class MembershipCommands {
                         .join()
                         .map(MembershipCommands::describeBackup)
                         .orElse("no known backup"));
+                RollbackStatus.describe(reports, Instant.now()).ifPresent(out::println);
                 reports.stream()
                         .flatMap(report -> report.advice().stream())
                         .distinct()
@@ -146,6 +147,7 @@ final class MembershipCommands {
     private static String toJson(List<MemberReport> reports, List<String> problems, Optional<Instant> lastBackup) {
         ObjectNode json = new ObjectMapper().createObjectNode();
         lastBackup.ifPresent(time -> json.put("lastBackup", time.toString()));
+        RollbackStatus.end(reports, Instant.now()).ifPresent(time -> json.put("rollbackEnds", time.toString()));
         ArrayNode members = json.putArray("members");
         for (MemberReport report : reports) {
             ObjectNode member = describe(report.member(), members.addObject());
@@ -156,6 +158,8 @@ final class MembershipCommands {
             }
             member.put("version", report.version())
                     .put("applicationVersion", report.applicationVersion())
+                    .put("requiredLevel", report.requiredLevel())
+                    .put("rollbackRemainingMillis", report.rollbackRemaining().toMillis())
                     .put("onDisk", report.onDisk())
                     .put("term", report.term())
                     .put("leader", Long.toUnsignedString(report.leader()))

@@ -115,7 +115,8 @@ final class RaftPropertyValidator {
 
     /** Refuses a number without a unit for a long duration, because Spring would read it as milliseconds. */
     private static void checkUnits(ConfigurableRaftGroup group, Environment environment) {
-        for (String setting : List.of("backupEvery", "removeLostAfter", "keepKeys", "snapshotInterval")) {
+        for (String setting :
+                List.of("backupEvery", "removeLostAfter", "rollbackWindow", "keepKeys", "snapshotInterval")) {
             String name = group.nameOf(setting);
             String value = Binder.get(environment).bind(name, String.class).orElse("");
             if (value.matches("\\+?0*[1-9][0-9]*")) {

@@ -49,7 +49,7 @@ class RaftPropertyValidatorTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"backup.every", "remove-lost-after", "keep-keys", "snapshot-interval"})
+    @ValueSource(strings = {"backup.every", "remove-lost-after", "rollback-window", "keep-keys", "snapshot-interval"})
     void aLongDurationNeedsAUnit(String property) {
         assertThatThrownBy(() -> check("coracle." + property + "=86400"))
                 .hasMessage("coracle." + property + ": 86400 must have a unit, as in 90s, 30m or 24h");

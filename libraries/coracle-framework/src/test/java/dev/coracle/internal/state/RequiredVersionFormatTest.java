@@ -3,6 +3,7 @@ package dev.coracle.internal.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.internal.directory.ClusterIdentityFile;
+import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.VerifiedLogRangeFile;
 import dev.coracle.internal.effects.state.ChecksumVerificationProgressFile;
 import dev.coracle.internal.effects.state.EffectLogEntry;
@@ -120,6 +121,55 @@ class RequiredVersionFormatTest {
         assertThat(file.floor()).isEqualTo(CompatibilityVersion.LEVEL_10);
         file.write(new FileDisk(), directory);
         assertThat(path).content().startsWith(text.substring(0, text.indexOf("new-founders")) + "crc32c=");
+    }
+
+    @Test
+    void theClusterFileOfLevelEleven(@TempDir Path directory) throws Exception {
+        String text = """
+                format=9
+                lowest-level=11
+                lowest-application-version=0
+                on-disk=false
+                dialect=native
+                cluster-id=1a2cbbcbdb8e19b5
+                cluster-name=fixture
+                node-id=1
+                incarnation=eab39470d194bfe8
+                state=member
+                address=127.0.0.1:10501
+                kind=host
+                founding-level=11
+                crc32c=c7c72968
+                """;
+        Path path = Files.writeString(directory.resolve(ClusterIdentityFile.NAME), text);
+        ClusterIdentityFile file = ClusterIdentityFile.read(new FileDisk(), directory);
+        assertThat(file.floor()).isEqualTo(CompatibilityVersion.LEVEL_11);
+        assertThat(file.foundingLevel()).isEqualTo(11);
+        file.write(new FileDisk(), directory);
+        assertThat(path).hasContent(text);
+    }
+
+    @Test
+    void theSwitchToLevelEleven() {
+        byte[] entry = new EntryEnvelope.RequireVersion(CompatibilityVersion.LEVEL_11).encode();
+        assertThat(entry).containsExactly(2, 1, 6, 0, 0, 0, 11, 0, 0, 0, 0, 0);
+        assertThat(EntryEnvelope.RequireVersion.in(new byte[] {4, 19})).isEqualTo(CompatibilityVersion.LEVEL_11);
+    }
+
+    @Test
+    void theRunningTimeCountsOnlyIfThePreviousStartRecordedIt(@TempDir Path path) throws Exception {
+        try (DataDirectory directory = DataDirectory.open(new FileDisk(), path)) {
+            directory.recordStart(0x7_0000_00abL);
+            directory.setRunMillis(86_400_000);
+        }
+        assertThat(path.resolve("ran-level-11.7000000ab-86400000")).isEmptyFile();
+        // Like release 68db01a5, the first of these starts records no time.
+        for (long expected : new long[] {86_400_000, 0}) {
+            try (DataDirectory directory = DataDirectory.open(new FileDisk(), path)) {
+                directory.recordStart(1);
+                assertThat(directory.runMillis()).isEqualTo(expected);
+            }
+        }
     }
 
     @Test

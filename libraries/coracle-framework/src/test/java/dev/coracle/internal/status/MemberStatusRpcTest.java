@@ -42,6 +42,15 @@ class MemberStatusRpcTest {
                 Member.voter(id, "host:" + id), HexFormat.of().parseHex(hex));
     }
 
+    @Test
+    void level11AppendsTheRequiredLevelAndTheRollbackWindow() throws Exception {
+        String reply = reply(false).replace("0000000a00" + HEAP, "0000000b00" + HEAP) + "0000000a" + "00000000000003e8";
+        MemberReport report = report(1, reply + "ff");
+        assertThat(report.requiredLevel()).isEqualTo(10);
+        assertThat(report.rollbackRemaining()).hasSeconds(1);
+        assertThat(HexFormat.of().formatHex(MemberStatusRpc.encode(report))).isEqualTo(reply);
+    }
+
     @ParameterizedTest
     @CsvSource({"false, 'level 10, application 7'", "true, 'level 10 on disk, application 7'"})
     void eachFieldKeepsItsPositionAndTrailingBytesAreIgnored(boolean onDisk, String version) throws Exception {

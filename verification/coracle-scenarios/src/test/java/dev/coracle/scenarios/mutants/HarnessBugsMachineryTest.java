@@ -41,6 +41,8 @@ class HarnessBugsMachineryTest {
                 CheckpointBugs.ALL,
                 FileStateBugs.ALL,
                 NewCommandBugs.ALL,
+                LevelBugs.RAISE,
+                LevelBugs.DELETION,
                 CleanRestartBugs.ALL,
                 PodBugs.ALL,
                 LostMemberBugs.ALL,

@@ -129,6 +129,12 @@ final class HarnessHunt {
         if (NewCommandBugs.ALL.contains(mutant)) {
             return "commands";
         }
+        if (LevelBugs.RAISE.contains(mutant)) {
+            return "level";
+        }
+        if (LevelBugs.DELETION.contains(mutant)) {
+            return "deletion";
+        }
         if (BankBugs.ALL.contains(mutant)) {
             return "bank";
         }

@@ -19,10 +19,10 @@ final class PodBugs {
                     "an empty directory takes the id of the founder at its address",
                     "ONE_DIRECTORY_AN_ID",
                     "internal/identity/BootstrapDiscovery.java",
-                    "if (member.founders().contains(self)) {\n                return found(member.clusterId(), member.founders());",
+                    "if (member.founders().contains(self)) {\n                return found(member.clusterId(), member.founders(), member.foundingLevel());",
                     "if (member.founders().stream().anyMatch(first -> first.address().equals(self.address()))) {"
                             + " return found(member.clusterId(), member.founders().stream()"
-                            + ".map(first -> first.address().equals(self.address()) ? self : first).toList());"),
+                            + ".map(first -> first.address().equals(self.address()) ? self : first).toList(), 0);"),
             new Mutant(
                     "empty founders ignore the calls of later pods",
                     "ONE_DIRECTORY_AN_ID",

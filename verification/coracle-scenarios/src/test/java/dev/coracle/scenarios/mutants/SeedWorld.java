@@ -2,8 +2,10 @@ package dev.coracle.scenarios.mutants;
 
 import dev.coracle.scenarios.CleanRestartScenario;
 import dev.coracle.scenarios.ConsistencySimulation;
+import dev.coracle.scenarios.DeletedRecipientScenario;
 import dev.coracle.scenarios.FirstStartScenario;
 import dev.coracle.scenarios.LeadershipSimulation;
+import dev.coracle.scenarios.LevelRaiseScenario;
 import dev.coracle.scenarios.LostMemberSimulation;
 import dev.coracle.scenarios.NewCommandScenario;
 import dev.coracle.scenarios.Scenarios;
@@ -34,6 +36,14 @@ public final class SeedWorld {
             }
             if (kind.equals("commands")) {
                 NewCommandScenario.run(seed);
+                return "";
+            }
+            if (kind.equals("level")) {
+                LevelRaiseScenario.run(seed);
+                return "";
+            }
+            if (kind.equals("deletion")) {
+                DeletedRecipientScenario.run(seed);
                 return "";
             }
             if (kind.equals("restarts")) {

@@ -21,7 +21,7 @@ final class MemberOptionGroups {
                     "listen-client-urls advertise-client-urls client-cacert no-client-cert-auth allow-move-leader"
                             + " watch-progress-notify-interval"),
             new Group("Backups", "backup-every backup-directory backup-keep"),
-            new Group("Recovery", "remove-lost-after minimum-members skip-entry ignore-cluster"),
+            new Group("Recovery", "remove-lost-after minimum-members rollback-window skip-entry ignore-cluster"),
             new Group(
                     "Limits and storage",
                     "max-state-bytes max-entry-bytes request-timeout on-disk snapshot-entries catch-up-entries"

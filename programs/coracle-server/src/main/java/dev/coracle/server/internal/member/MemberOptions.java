@@ -200,6 +200,13 @@ public abstract class MemberOptions {
     private @Nullable Duration removeLostAfter;
 
     @Option(
+            names = "--rollback-window",
+            paramLabel = "DURATION",
+            converter = DurationConverter.WithUnit.class,
+            description = "How long an upgraded cluster can roll back to the previous release; default: 7d.")
+    private @Nullable Duration rollbackWindow;
+
+    @Option(
             names = "--minimum-members",
             paramLabel = "N",
             description = "The number of live members that must remain after an automatic removal (3 by default).")
@@ -334,6 +341,9 @@ public abstract class MemberOptions {
             throw new IllegalArgumentException(
                     "--minimum-members: " + minimumMembers + " must be given with --remove-lost-after");
         }
+        if (rollbackWindow != null) {
+            builder.rollbackWindow(rollbackWindow);
+        }
         if (replaces != null) {
             builder.replaces(replaces);
         }
@@ -409,6 +419,7 @@ public abstract class MemberOptions {
             case "founders" -> "--founders";
             case "replaces" -> "--replaces";
             case "removeLostAfter" -> "--remove-lost-after";
+            case "rollbackWindow" -> "--rollback-window";
             case "minimumMembers" -> "--minimum-members";
             case "learner" -> "--learner";
             case "members" -> "--members";

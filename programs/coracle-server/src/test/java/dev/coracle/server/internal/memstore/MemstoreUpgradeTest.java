@@ -165,6 +165,44 @@ class MemstoreUpgradeTest {
     }
 
     @ParameterizedTest
+    @MethodSource("dev.coracle.server.testing.Released#newest")
+    @NeedsReleases
+    void aRollbackResetsTheWindowWhoseEndKeepsReleasedMembersOut(Path version) throws Exception {
+        addresses = Ports.addresses(2);
+        old = Released.start(version, OldMembers.class, addresses.get(0));
+        assertThat(toggleOld(1)).isEqualTo("done");
+        assertThat(toggleOld(1)).isEqualTo("done");
+        builder(1).start().close();
+        addADayOfRunningTime();
+        assertThat(remainingWindowAfterAStart()).isLessThanOrEqualTo(Duration.ofDays(6));
+
+        assertThat(toggleOld(1)).as("the rollback").isEqualTo("done");
+        assertThat(toggleOld(1)).isEqualTo("done");
+        assertThat(remainingWindowAfterAStart()).isGreaterThan(Duration.ofDays(6));
+
+        addADayOfRunningTime();
+        upgraded.put(1, builder(1).rollbackWindow(Duration.ofDays(1)).start());
+        Await.until("the raise", () -> upgraded.get(1).reports().join().get(0).requiredLevel() == 11);
+        assertThat(toggleOld(2)).contains("has Coracle level 10: upgrade it before it joins");
+        upgraded.remove(1).close();
+        assertThat(toggleOld(1)).contains("has format 9", "start the version that wrote it, or a newer one");
+    }
+
+    private void addADayOfRunningTime() throws IOException {
+        try (var markers = Files.newDirectoryStream(folder.resolve("m1"), "ran-level-11.*")) {
+            Path marker = markers.iterator().next();
+            Files.move(marker, Path.of(marker.toString().replaceFirst("\\d+$", "86400000")));
+        }
+    }
+
+    private Duration remainingWindowAfterAStart() throws Exception {
+        try (var member = builder(1).start()) {
+            member.propose(DELETE).join();
+            return member.reports().join().get(0).rollbackRemaining();
+        }
+    }
+
+    @ParameterizedTest
     @MethodSource("dev.coracle.server.testing.Released#belowLevel10")
     @NeedsReleases
     void aReleaseBelowLevel10IsRefusedAndItsDirectoriesAreOpened(Path version) throws Exception {

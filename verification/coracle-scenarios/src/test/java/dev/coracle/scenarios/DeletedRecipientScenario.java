@@ -1,0 +1,168 @@
+package dev.coracle.scenarios;
+
+import dev.coracle.Codec;
+import dev.coracle.GroupType;
+import dev.coracle.RaftHost;
+import dev.coracle.effects.ActiveStateMachine;
+import dev.coracle.effects.Effects;
+import dev.coracle.effects.EffectsControl;
+import dev.coracle.effects.Returned;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.Violation;
+import dev.coracle.testkit.internal.cluster.MultiGroupCluster;
+import dev.coracle.testkit.internal.world.SimulationEnvironment;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Deletes a group while it receives messages, in most seeds after its only host has crashed. No message that it has
+ * applied may return before an operator accepts the gap, and the deletion of a healthy group must leave no gap.
+ */
+public final class DeletedRecipientScenario {
+    private static final Duration PATIENCE = Duration.ofSeconds(120);
+    private static final int HOSTS = 3;
+    private static final int MESSAGES = 20;
+
+    private final Set<String> applied = new TreeSet<>();
+    private final Set<String> returned = new TreeSet<>();
+
+    private final GroupType<String, Long, Node> tenants = GroupType.of(
+                    "tenant", name -> new Node(), Codec.utf8(), Codec.int64())
+            .replicas(1);
+    private final GroupType<String, Long, Node> senders =
+            GroupType.of("sender", name -> new Node(), Codec.utf8(), Codec.int64());
+
+    private final SplittableRandom random;
+    private final SimulationEnvironment hosts;
+    private final MultiGroupCluster cluster;
+
+    /** The host of the tenant's only replica. */
+    private int home;
+
+    /** Forwards {@code send N} to the tenant, and records the numbers that arrive there or return. */
+    private final class Node implements ActiveStateMachine<String, Long> {
+        private long commands;
+
+        @Override
+        public Long apply(String command, Effects<String> effects) {
+            if (command.startsWith("send ")) {
+                effects.send(tenants.recipient("tenant"), command.substring("send ".length()));
+            } else if (command.startsWith("returned ")) {
+                returned.add(command.substring("returned ".length()));
+            } else {
+                applied.add(command);
+            }
+            return ++commands;
+        }
+
+        @Override
+        public Optional<String> onReturned(Returned message) {
+            return message.commandFor(tenants.recipient("tenant")).map(number -> "returned " + number);
+        }
+
+        @Override
+        public PinnedState snapshot() {
+            byte[] state = Codec.int64().encode(commands);
+            return out -> out.write(state);
+        }
+
+        @Override
+        public void restore(InputStream in) throws IOException {
+            commands = Codec.int64().decode(in.readAllBytes());
+        }
+    }
+
+    private DeletedRecipientScenario(long seed) {
+        random = new SplittableRandom(seed);
+        hosts = new SimulationEnvironment(seed);
+        cluster = new MultiGroupCluster(hosts, (host, builder) -> builder.type(tenants));
+        cluster.newGroup("sender", Codec.utf8(), Codec.int64());
+        cluster.declare("sender", 0, host -> senders);
+        cluster.setAtCreatedGroup((host, replica, machine) -> home = host);
+    }
+
+    /** Runs one seed, and throws a {@link Violation} if a message is returned wrongly or never. */
+    public static void run(long seed) {
+        DeletedRecipientScenario scenario = new DeletedRecipientScenario(seed);
+        try {
+            scenario.run();
+        } finally {
+            scenario.cluster.close();
+        }
+    }
+
+    private void run() {
+        for (int host = 0; host < HOSTS; host++) {
+            hosts.addHost();
+        }
+        for (int host = 0; host < HOSTS; host++) {
+            cluster.startFirst(host, HOSTS);
+        }
+        await("the start", () -> cluster.host(0) != null && cluster.host(1) != null && cluster.host(2) != null);
+        retry(() -> host(0).create("tenant", tenants));
+        retry(() -> host(0).client("sender", senders).propose("send first"));
+        await("the first message", () -> !applied.isEmpty());
+
+        RaftHost operator = host((home + 1) % HOSTS);
+        var sender = operator.client("sender", senders);
+        Set<String> sent = new TreeSet<>();
+        for (int i = 0; i < MESSAGES; i++) {
+            String number = String.valueOf(i);
+            var unused = sender.propose("send " + number).thenRun(() -> sent.add(number));
+        }
+        int count = 2 + random.nextInt(MESSAGES);
+        await("the messages", () -> applied.size() >= count);
+        boolean crashes = random.nextInt(4) > 0;
+        if (crashes) {
+            hosts.crash(home);
+        }
+        retry(() -> operator.delete("tenant"));
+        hosts.run(Duration.ofSeconds(3));
+        require(Collections.disjoint(applied, returned), "applied " + applied + ", and returned " + returned);
+
+        EffectsControl control =
+                operator.replica("sender", senders).orElseThrow().effects();
+        if (!retry(control::status).gaps().isEmpty()) {
+            require(crashes, "the deletion of a healthy group has left a gap");
+            retry(() -> control.acceptGap("tenant"));
+        }
+        await("the returns", () -> sent.stream().allMatch(each -> applied.contains(each) || returned.contains(each)));
+    }
+
+    private RaftHost host(int number) {
+        return Objects.requireNonNull(cluster.host(number));
+    }
+
+    private <T> T retry(Supplier<CompletableFuture<T>> request) {
+        for (int tries = 1; ; tries++) {
+            CompletableFuture<T> result = request.get();
+            await("a request", result::isDone);
+            if (!result.isCompletedExceptionally() || tries == 10) {
+                return result.join();
+            }
+            hosts.run(Duration.ofSeconds(1));
+        }
+    }
+
+    private static void require(boolean condition, String text) {
+        if (!condition) {
+            throw new Violation(Invariant.MESSAGES_APPLY_ONCE, text, null);
+        }
+    }
+
+    private void await(String what, BooleanSupplier condition) {
+        if (!hosts.runUntil(condition, PATIENCE)) {
+            throw new Violation(Invariant.RECOVERY, "timed out waiting for " + what + ": " + cluster, null);
+        }
+    }
+}
