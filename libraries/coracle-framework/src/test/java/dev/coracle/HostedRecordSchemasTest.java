@@ -10,11 +10,12 @@ import dev.coracle.RecordVersions.Extended;
 import dev.coracle.RecordVersions.First;
 import dev.coracle.RecordVersions.Journal;
 import dev.coracle.RecordVersions.Renamed;
+import dev.coracle.RecordVersions.Reordered;
 import dev.coracle.RecordVersions.Speed;
 import dev.coracle.RecordVersions.Stock;
 import dev.coracle.RecordVersions.Swapped;
-import dev.coracle.RecordVersions.SwappedCounts;
 import dev.coracle.effects.ActiveValueStateMachine;
+import dev.coracle.effects.EffectsControl;
 import dev.coracle.effects.Recipient;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
@@ -22,8 +23,8 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -40,7 +41,7 @@ class HostedRecordSchemasTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final List<String> addresses = Ports.addresses(2);
-    private final List<AutoCloseable> open = new ArrayList<>();
+    private final List<AutoCloseable> open = new CopyOnWriteArrayList<>();
     private final List<Journal<?>> journals = new CopyOnWriteArrayList<>();
 
     @TempDir
@@ -152,12 +153,12 @@ class HostedRecordSchemasTest {
             host.backup(new ByteArrayOutputStream());
         }
         assertRefused(
-                "SwappedCounts.free moved",
+                "Counts.free moved",
                 host(
                         0,
                         GroupType.of(
                                 "stock",
-                                group -> new Stock<>(SwappedCounts.class, new SwappedCounts(0, 0)),
+                                group -> new Stock<>(Reordered.Counts.class, new Reordered.Counts(0, 0)),
                                 Codec.int64(),
                                 Codec.int64())));
         assertThat(start(host(0, type)).client("bank", type).propose(2L).join()).isEqualTo(2);
@@ -178,12 +179,12 @@ class HostedRecordSchemasTest {
                 1,
                 GroupType.of(
                         "stock",
-                        group -> new Stock<>(SwappedCounts.class, new SwappedCounts(0, 0)),
+                        group -> new Stock<>(Reordered.Counts.class, new Reordered.Counts(0, 0)),
                         Codec.int64(),
                         Codec.int64())));
         Await.until(() ->
                 swapped.memberStatus().join().activity().unreadyReason().contains("contradicts the log of \"bank\""));
-        assertThat(swapped.status("bank").orElseThrow().problem().orElseThrow()).contains("SwappedCounts.free moved");
+        assertThat(swapped.status("bank").orElseThrow().problem().orElseThrow()).contains("Counts.free moved");
         assertThat(swapped.memberStatus().join().isReady()).isFalse();
     }
 
@@ -239,6 +240,58 @@ class HostedRecordSchemasTest {
                 .acceptCodecShape(id));
         Await.until(() ->
                 journals.stream().anyMatch(journal -> journal.lines.toString().contains("payer=ann")));
+    }
+
+    interface Tipped {
+        record Pay(long cents, long tip) {}
+    }
+
+    interface Discounted {
+        record Pay(long cents, long discount) {}
+    }
+
+    @Test
+    void aMessageWaitsWhileTheRecipientsHostHasAnotherField() throws Exception {
+        var tipping = CompletableFuture.supplyAsync(() -> founder(0, Tipped.Pay.class, new Tipped.Pay(1000, 200)));
+        RaftHost discounting = founder(1, Discounted.Pay.class, new Discounted.Pay(1000, 200));
+        tipping.join();
+        Await.until(() -> discounting.status().leading() == 1);
+
+        client(0)
+                .client("sender", sender(type(Tipped.Pay.class), null))
+                .propose(1L)
+                .join();
+
+        EffectsControl effects = client(0).effects("sender");
+        Await.until(() -> effects.status().join().backlogs().stream()
+                .anyMatch(backlog -> backlog.problem().contains("is in the place of")));
+        assertThat(journals).allMatch(journal -> journal.lines.isEmpty());
+    }
+
+    /** Starts one of two hosts. One of them gets the sender's only replica, and the other the recipient's. */
+    private <C> RaftHost founder(int n, Class<C> commands, C message) {
+        var type = type(commands).replicas(1);
+        try {
+            return start(host(n, type)
+                    .group("sender", sender(type, message))
+                    .requestTimeout(Duration.ofSeconds(2))
+                    .founders(addresses.toArray(String[]::new)));
+        } catch (Exception e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private static <C> GroupType<Long, Long, ?> sender(GroupType<C, ?, ?> bank, C message) {
+        return GroupType.of(
+                        "sender",
+                        group ->
+                                new ActiveValueStateMachine<Long, Long, Long>(0L, Codec.int64(), (same, n, effects) -> {
+                                    effects.send(bank.recipient("bank"), message);
+                                    return new ValueStateMachine.Next<>(same, n);
+                                }),
+                        Codec.int64(),
+                        Codec.int64())
+                .replicas(1);
     }
 
     @Test

@@ -1,6 +1,7 @@
 package dev.coracle;
 
 import static dev.coracle.RecordVersions.PAYMENT;
+import static dev.coracle.RecordVersions.idIn;
 import static dev.coracle.RecordVersions.refusedFor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -9,13 +10,14 @@ import dev.coracle.RecordVersions.Counts;
 import dev.coracle.RecordVersions.Extended;
 import dev.coracle.RecordVersions.First;
 import dev.coracle.RecordVersions.Journal;
+import dev.coracle.RecordVersions.Relabeled;
 import dev.coracle.RecordVersions.Renamed;
-import dev.coracle.RecordVersions.RenamedCounts;
+import dev.coracle.RecordVersions.Reordered;
 import dev.coracle.RecordVersions.Speed;
 import dev.coracle.RecordVersions.Stock;
 import dev.coracle.RecordVersions.Swapped;
-import dev.coracle.RecordVersions.SwappedCounts;
 import dev.coracle.effects.Once;
+import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -28,6 +30,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -176,7 +179,7 @@ class RecordSchemasTest {
         refusedFor(
                 "moved",
                 () -> propose(
-                        RaftClient.builder(Codec.int64(), Codec.records(SwappedCounts.class))
+                        RaftClient.builder(Codec.int64(), Codec.records(Reordered.Counts.class))
                                 .addresses(addresses.get(0)),
                         7L));
     }
@@ -188,9 +191,9 @@ class RecordSchemasTest {
                         .join(addresses.get(0))
                         .learner(true))
                 .close();
-        SwappedCounts swapped = new SwappedCounts(3, 100);
-        String id = refusedFor("moved", () -> start(at(1, answering(SwappedCounts.class, swapped))));
-        var upgraded = start(at(1, answering(SwappedCounts.class, swapped)).acceptCodecShape(id));
+        Reordered.Counts swapped = new Reordered.Counts(3, 100);
+        String id = refusedFor("moved", () -> start(at(1, answering(Reordered.Counts.class, swapped))));
+        var upgraded = start(at(1, answering(Reordered.Counts.class, swapped)).acceptCodecShape(id));
         CompletableFuture<Boolean> blocked = new CompletableFuture<>();
         CompletableFuture<Boolean> released = new CompletableFuture<>();
         open.add(() -> released.complete(true));
@@ -199,7 +202,7 @@ class RecordSchemasTest {
 
         // Each client begins with a random member.
         for (int i = 0; i < 8; i++) {
-            try (var client = RaftClient.builder(Codec.int64(), Codec.records(SwappedCounts.class))
+            try (var client = RaftClient.builder(Codec.int64(), Codec.records(Reordered.Counts.class))
                     .addresses(addresses.get(0))
                     .requestTimeout(TIMEOUT)
                     .open()) {
@@ -262,15 +265,178 @@ class RecordSchemasTest {
     }
 
     @Test
-    void aMemberWithDataIgnoresItsLeadersSchema() throws Exception {
+    void aMemberWithDataFollowsItsLeaderIfItAcceptsTheChange() throws Exception {
         var leader = start(member(0, First.class));
         start(member(1, First.class).join(addresses.get(0)).learner(true)).close();
         String id = refusedFor(MOVED, () -> start(member(1, Swapped.class)));
-        start(member(1, Swapped.class).acceptCodecShape(id)).close();
+        var follower = start(member(1, Swapped.class).acceptCodecShape(id));
+        lines(follower);
 
-        var follower = start(member(1, Swapped.class));
         leader.propose(PAYMENT).join();
+
         assertThat(lines(follower)).hasSize(1);
+    }
+
+    record Pay(long cents) {}
+
+    interface Tipped {
+        record Pay(long cents, long tip) {}
+    }
+
+    interface Discounted {
+        record Pay(long cents, long discount) {}
+    }
+
+    @Test
+    void onlyCommandsThatSetAFieldWithTwoMeaningsWait() throws Exception {
+        var leader = start(member(0, Tipped.Pay.class));
+        start(member(1, Pay.class).join(addresses.get(0)).learner(true)).close();
+        var follower = start(member(1, Discounted.Pay.class));
+        follower.propose(new Discounted.Pay(1, 0)).join();
+
+        assertRetry(leader.propose(new Tipped.Pay(1000, 200)));
+        assertRetry(follower.propose(new Discounted.Pay(1000, 200)));
+        leader.propose(new Tipped.Pay(2, 0)).join();
+
+        assertThat(lines(follower)).containsExactly("Pay[cents=1, discount=0]", "Pay[cents=2, discount=0]");
+    }
+
+    @Test
+    void aMemberDeclinesALoggedCommandWithAnotherFieldUntilItIsCorrected() throws Exception {
+        var leader = start(member(0, Tipped.Pay.class));
+        start(member(1, Pay.class).join(addresses.get(0)).learner(true)).close();
+        // The restarted leader does not know that the other member lacks the field.
+        leader.close();
+        leader = start(member(0, Tipped.Pay.class));
+        leader.propose(new Tipped.Pay(1000, 200)).join();
+
+        Journal<Discounted.Pay> journal = new Journal<>();
+        var follower = start(at(1, Raft.builder(journal, Codec.records(Discounted.Pay.class), Codec.utf8())));
+        String id = idIn(awaitDecline(follower, "Pay.discount is in the place of tip"));
+        assertThat(journal.lines).isEmpty();
+        follower.close();
+
+        assertThat(lines(start(member(1, Discounted.Pay.class).acceptCodecShape(id))))
+                .containsExactly("Pay[cents=1000, discount=200]");
+    }
+
+    private static String awaitDecline(Raft<?, ?, ?> member, String change) {
+        Await.until(() -> member.status().warnings().toString().contains(change));
+        assertThat(member.stopped()).isNotDone();
+        assertThat(member.status().isReady()).isFalse();
+        return member.status().warnings().toString();
+    }
+
+    @Test
+    void aVoterThatDeclinesASnapshotStillElectsALeader() throws Exception {
+        var leader =
+                start(member(0, new Stock<>(Counts.class, new Counts(100, 3))).catchUpEntries(1));
+        var second =
+                start(member(1, new Stock<>(Counts.class, new Counts(0, 0))).join(addresses.get(0)));
+        var third = start(member(2, new Stock<>(Counts.class, new Counts(0, 0))).join(addresses.get(0)));
+        Await.until(() -> leader.members().stream().noneMatch(member -> member.role() == Member.Role.LEARNER));
+        third.close();
+        for (long i = 0; i < 5; i++) {
+            leader.propose(i).join();
+        }
+        leader.snapshot().join();
+
+        // The member accepts the change for its own snapshot, and forgets that at its next start.
+        Reordered.Counts none = new Reordered.Counts(0, 0);
+        leader.close();
+        second.close();
+        String id = refusedFor("moved", () -> start(member(2, new Stock<>(Reordered.Counts.class, none))));
+        start(member(2, new Stock<>(Reordered.Counts.class, none)).acceptCodecShape(id))
+                .close();
+        var swapped = start(member(2, new Stock<>(Reordered.Counts.class, none)));
+        var restarted =
+                start(member(0, new Stock<>(Counts.class, new Counts(0, 0))).catchUpEntries(1));
+
+        awaitDecline(swapped, "the leader's snapshot would be misread");
+        assertThat(restarted.members()).anyMatch(member -> member.role() == Member.Role.LEADER);
+    }
+
+    @Test
+    void aFollowerThatWouldMisreadResultsForwardsNothing() throws Exception {
+        start(at(0, answering(Tipped.Pay.class, new Tipped.Pay(1000, 200))));
+        start(at(1, answering(Pay.class, new Pay(1))).join(addresses.get(0)).learner(true))
+                .close();
+        var follower = start(at(1, answering(Discounted.Pay.class, new Discounted.Pay(1, 0))));
+        follower.read(machine -> true).join();
+
+        refusedFor("Pay.discount is in the place of tip", follower.propose(1L)::join);
+        refusedFor("Pay.discount is in the place of tip", follower.query(1L, TIMEOUT)::join);
+    }
+
+    interface Orders {
+        record Key(long id, String region) {}
+    }
+
+    interface Users {
+        record Key(String region, long id) {}
+    }
+
+    @Test
+    void anUnchangedProgramMayKeepSimilarRecordsEncoded() throws Exception {
+        class Keys implements StateMachine<Long, Long> {
+            private byte[] user = {};
+
+            @Override
+            public Long apply(Long id) {
+                user = id == 0 ? user : Codec.records(Users.Key.class).encode(new Users.Key("north", id));
+                return id;
+            }
+
+            @Override
+            public PinnedState snapshot() {
+                byte[] bytes =
+                        user.length > 0 ? user : Codec.records(Orders.Key.class).encode(new Orders.Key(0, ""));
+                boolean isUser = user.length > 0;
+                return out -> out.write(Codec.list(Codec.bytes()).encode(List.of(new byte[isUser ? 1 : 0], bytes)));
+            }
+
+            @Override
+            public void restore(InputStream in) throws IOException {
+                List<byte[]> parts = Codec.list(Codec.bytes()).decode(in.readAllBytes());
+                user = parts.get(0).length == 0 ? new byte[0] : parts.get(1);
+                var unused = user.length == 0 ? 0 : id();
+            }
+
+            long id() {
+                return Codec.records(Users.Key.class).decode(user).id();
+            }
+        }
+        try (var raft = start(member(0, new Keys()))) {
+            raft.propose(7L).join();
+            raft.snapshot().join();
+        }
+
+        assertThat(start(member(0, new Keys())).read(Keys::id).join()).isEqualTo(7);
+    }
+
+    @Test
+    void aMismatchStopsTheMemberEvenIfApplyCatchesIt() throws Exception {
+        class Row extends ValueStateMachine<Long, Long, byte[]> {
+            Row(UnaryOperator<byte[]> change) {
+                super(new byte[0], Codec.bytes(), (row, n) -> {
+                    try {
+                        return new Next<>(change.apply(row), n);
+                    } catch (RuntimeException e) {
+                        throw new CommandRefusedException("the row is unreadable");
+                    }
+                });
+            }
+        }
+        try (var raft =
+                start(member(0, new Row(row -> Codec.records(Counts.class).encode(new Counts(100, 3)))))) {
+            raft.propose(1L).join();
+            raft.snapshot().join();
+        }
+        Codec<Reordered.Counts> swapped = Codec.records(Reordered.Counts.class);
+        var raft = start(member(0, new Row(row -> swapped.encode(swapped.decode(row)))));
+
+        assertThatThrownBy(raft.propose(2L)::join).hasMessageNotContaining("unreadable");
+        assertThat(raft.stopped().join().text()).contains("Counts.free moved").doesNotContain("skipEntry");
     }
 
     @Test
@@ -281,14 +447,14 @@ class RecordSchemasTest {
         }
         for (int attempt = 0; attempt < 2; attempt++) {
             refusedFor(
-                    "SwappedCounts.free moved",
-                    () -> start(member(0, new Stock<>(SwappedCounts.class, new SwappedCounts(0, 0)))));
+                    "Counts.free moved",
+                    () -> start(member(0, new Stock<>(Reordered.Counts.class, new Reordered.Counts(0, 0)))));
         }
-        Stock<RenamedCounts> renamed = new Stock<>(RenamedCounts.class, new RenamedCounts(0, 0));
+        Stock<Relabeled.Counts> renamed = new Stock<>(Relabeled.Counts.class, new Relabeled.Counts(0, 0));
         String id = refusedFor(
-                "is in the place of free", () -> start(member(0, new Stock<>(RenamedCounts.class, renamed.state))));
+                "is in the place of free", () -> start(member(0, new Stock<>(Relabeled.Counts.class, renamed.state))));
         start(member(0, renamed).acceptCodecShape(id));
-        assertThat(renamed.state).isEqualTo(new RenamedCounts(100, 3));
+        assertThat(renamed.state).isEqualTo(new Relabeled.Counts(100, 3));
     }
 
     @Test
@@ -300,8 +466,8 @@ class RecordSchemasTest {
         }
         leader.snapshot().join();
         refusedFor(
-                "SwappedCounts.free moved",
-                () -> start(member(1, new Stock<>(SwappedCounts.class, new SwappedCounts(0, 0)))
+                "Counts.free moved",
+                () -> start(member(1, new Stock<>(Reordered.Counts.class, new Reordered.Counts(0, 0)))
                         .join(addresses.get(0))));
     }
 

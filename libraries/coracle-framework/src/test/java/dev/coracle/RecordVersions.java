@@ -94,9 +94,13 @@ final class RecordVersions {
 
     record Counts(long free, long reserved) {}
 
-    record SwappedCounts(long reserved, long free) {}
+    interface Reordered {
+        record Counts(long reserved, long free) {}
+    }
 
-    record RenamedCounts(long available, long reserved) {}
+    interface Relabeled {
+        record Counts(long available, long reserved) {}
+    }
 
     private RecordVersions() {}
 

@@ -7,8 +7,10 @@ import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.checkpoint.CleanStopMarker.FileStamp;
 import dev.coracle.internal.checkpoint.CleanStopMarker.Head;
 import dev.coracle.internal.checkpoint.CleanStopMarker.Owner;
+import dev.coracle.internal.records.ClassSchemas;
 import dev.coracle.internal.records.CodecSchema;
-import dev.coracle.internal.records.SnapshotCodecs;
+import dev.coracle.internal.records.RecordCodecScope;
+import dev.coracle.internal.records.WriterSchema;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.state.StateMachineSnapshotter;
 import dev.coracle.node.Disk;
@@ -19,8 +21,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -45,7 +49,7 @@ public final class InPlaceStateMachineLifecycle implements StateMachineSnapshott
     private final MemberLogger log;
 
     /** The codecs that the files may have been written with, by this process's {@code close} or an earlier one. */
-    private final SnapshotCodecs codecs = new SnapshotCodecs(false);
+    private final Set<Class<?>> codecs = new HashSet<>();
 
     private @Nullable KeptState kept;
 
@@ -116,7 +120,7 @@ public final class InPlaceStateMachineLifecycle implements StateMachineSnapshott
             return "they have changed since the member closed them";
         }
         // Only a restore compares records with those that wrote the data.
-        if (!head.records().equals(currentSchemaWith(head.records()))) {
+        if (!head.records().equals(currentSchemaWith(head.records().below(WriterSchema.SNAPSHOT)))) {
             return "the state machine's records have changed";
         }
         long first = head.state().snapshot().index() + 1;
@@ -127,8 +131,8 @@ public final class InPlaceStateMachineLifecycle implements StateMachineSnapshott
     }
 
     private CodecSchema currentSchemaWith(CodecSchema recorded) {
-        return codecs.noteClassesOf(recorded, machine.getClass().getClassLoader())
-                .schema();
+        codecs.addAll(ClassSchemas.load(recorded, machine.getClass().getClassLoader()));
+        return ClassSchemas.of(codecs).withNames(WriterSchema.SNAPSHOT::concat);
     }
 
     private static Owner ownerOf(GroupMemberIdentity self) {
@@ -197,11 +201,14 @@ public final class InPlaceStateMachineLifecycle implements StateMachineSnapshott
     }
 
     @Override
-    @SuppressWarnings("try") // A scope is only closed.
     public void end() {
-        try (SnapshotCodecs.Scope unused = codecs.observe()) {
-            handle.end();
-        }
+        RecordCodecScope.run(
+                (type, decoding) -> {
+                    if (!decoding) {
+                        codecs.add(type);
+                    }
+                },
+                handle::end);
     }
 
     @Override

@@ -14,6 +14,7 @@ import dev.coracle.internal.extension.SchemaRecordingStateMachine;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.MembershipAndLeaderTracker;
+import dev.coracle.internal.records.RecordCodecScope;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LongPollResponseCallback;
 import dev.coracle.internal.rpc.MemberList;
@@ -65,6 +66,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
 
     private final StateMachine<C, R> machine;
     private final Codec<C> commands;
+    private final RecordCodecScope.Listener records;
     private final LeaderRequestRouter route;
     private final DeferredRaftNodeReference node;
     private final MembershipAndLeaderTracker view;
@@ -87,12 +89,14 @@ public final class QueryRunner<C, R extends @Nullable Object> {
     public QueryRunner(
             StateMachine<C, R> machine,
             Codec<C> commands,
+            RecordCodecScope.Listener records,
             LeaderRequestRouter route,
             DeferredRaftNodeReference node,
             MembershipAndLeaderTracker view,
             long electionNanos) {
         this.machine = machine;
         this.commands = commands;
+        this.records = records;
         this.route = route;
         this.node = node;
         this.view = view;
@@ -240,7 +244,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
             answer = ApplicationCodeInvoker.call(
                     bytes -> machine instanceof DecidingStateMachine
                             ? CallbackDispatcher.withoutWaits(() -> ask(bytes, leftNanos))
-                            : ask(bytes, leftNanos),
+                            : RecordCodecScope.call(records, () -> ask(bytes, leftNanos)),
                     query);
         } catch (ApplicationCodeInvoker.FailedException e) {
             fail(reply, RpcClientUtils.cause(e.thrown()), false);

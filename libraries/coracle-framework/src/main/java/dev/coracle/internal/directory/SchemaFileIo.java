@@ -46,17 +46,19 @@ public record SchemaFileIo(Disk disk, Path directory, String name) {
     }
 
     /**
-     * Replaces the file's content. A failure is only logged, because the file serves only to detect schema changes at
+     * Replaces the file's content, and returns whether that has succeeded. A failure is only logged, because the file serves only to detect schema changes at
      * the next start.
      */
-    public void write(byte[] bytes) {
+    public boolean write(byte[] bytes) {
         try {
             writeOrThrow(bytes);
+            return true;
         } catch (IOException e) {
             LOG.warn(
                     "{} cannot be written, so the next start may miss a change of record types: {}",
                     path(),
                     e.toString());
+            return false;
         }
     }
 

@@ -9,6 +9,7 @@ import dev.coracle.internal.command.UnfinishedReads;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.MembershipAndLeaderTracker;
+import dev.coracle.internal.records.RecordCodecScope;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.settings.MemberTiming;
@@ -37,6 +38,7 @@ public final class LocalReadService<S> {
     }
 
     private final S machine;
+    private final RecordCodecScope.Listener records;
     private final DeferredRaftNodeReference node;
     private final PendingRequestTracker requests;
     private final MembershipAndLeaderTracker view;
@@ -47,6 +49,7 @@ public final class LocalReadService<S> {
 
     public LocalReadService(
             S machine,
+            RecordCodecScope.Listener records,
             DeferredRaftNodeReference node,
             PendingRequestTracker requests,
             MembershipAndLeaderTracker view,
@@ -54,6 +57,7 @@ public final class LocalReadService<S> {
             RetryAndDeadlineScheduler timer,
             MemberTiming timing) {
         this.machine = machine;
+        this.records = records;
         this.node = node;
         this.requests = requests;
         this.view = view;
@@ -81,7 +85,7 @@ public final class LocalReadService<S> {
                     deadlineNanos,
                     new LocalRead<S, CompletableFuture<T>>(
                             machine,
-                            state -> query.apply(state).toCompletableFuture(),
+                            observed(state -> query.apply(state).toCompletableFuture()),
                             deadlineNanos,
                             requests.route().overruns(),
                             pending,
@@ -101,6 +105,10 @@ public final class LocalReadService<S> {
                 pending.threw(new ApplicationCodeInvoker.FailedException(thrown));
             }
         });
+    }
+
+    private <T extends @Nullable Object> Function<S, T> observed(Function<? super S, ? extends T> query) {
+        return state -> RecordCodecScope.<T, RuntimeException>call(records, () -> query.apply(state));
     }
 
     private ReadRequest requestFor(Consistency consistency) {
@@ -144,7 +152,12 @@ public final class LocalReadService<S> {
                     request,
                     deadlineNanos,
                     new LocalRead<S, T>(
-                            machine, query, deadlineNanos, requests.route().overruns(), pending, pending::done));
+                            machine,
+                            observed(query),
+                            deadlineNanos,
+                            requests.route().overruns(),
+                            pending,
+                            pending::done));
         }
         return promise;
     }

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -115,6 +116,11 @@ public record CodecSchema(List<Part> codecs, List<Type> types) {
         return codecs.stream().anyMatch(part -> part.name().equals(codec));
     }
 
+    /** Returns whether a codec's name is that of a declared codec, rather than that of a class. */
+    static boolean isRole(String name) {
+        return List.of(COMMANDS, RESULTS, STATE).contains(name) || name.contains(" ");
+    }
+
     Type typeOf(Part part) {
         return types.get(part.type());
     }
@@ -124,6 +130,24 @@ public record CodecSchema(List<Part> codecs, List<Type> types) {
         List<Part> kept =
                 codecs.stream().filter(part -> wanted.test(part.name())).toList();
         return kept.size() == codecs.size() ? this : CodecSchemaMerger.of(EMPTY, new CodecSchema(kept, types));
+    }
+
+    /** Returns the codecs whose names have a prefix, and removes that prefix. */
+    public CodecSchema below(String prefix) {
+        return select(name -> name.startsWith(prefix)).withNames(name -> name.substring(prefix.length()));
+    }
+
+    public CodecSchema withNames(UnaryOperator<String> rename) {
+        return new CodecSchema(
+                codecs.stream()
+                        .map(part -> new Part(rename.apply(part.name()), part.type()))
+                        .toList(),
+                types);
+    }
+
+    /** Works like {@link #plus}, but keeps the fields and subtypes that {@code other} lacks, marked as removed. */
+    public CodecSchema updatedWith(CodecSchema other) {
+        return CodecSchemaMerger.of(this, plus(other));
     }
 
     /** Returns this schema with its codecs sorted by name, and its types in the order of their first use. */

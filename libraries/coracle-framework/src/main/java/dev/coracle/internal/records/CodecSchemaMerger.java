@@ -36,7 +36,11 @@ public final class CodecSchemaMerger {
     }
 
     static String plainName(CodecSchema.Part part) {
-        return part.name().startsWith(REMOVED) ? part.name().substring(REMOVED.length()) : part.name();
+        return plainName(part.name());
+    }
+
+    static String plainName(String name) {
+        return name.startsWith(REMOVED) ? name.substring(REMOVED.length()) : name;
     }
 
     private List<CodecSchema.Part> unite(
@@ -45,7 +49,7 @@ public final class CodecSchemaMerger {
         List<CodecSchema.Part> parts = new ArrayList<>();
         for (CodecSchema.Part part : newParts) {
             Optional<CodecSchema.Part> old = left.stream()
-                    .filter(each -> !byName || plainName(each).equals(part.name()))
+                    .filter(each -> !byName || plainName(each).equals(plainName(part)))
                     .findFirst();
             old.ifPresent(left::remove);
             parts.add(new CodecSchema.Part(

@@ -61,7 +61,7 @@ public final class RecordCodec<T> implements Codec.Plain<T>, Codec.LenientForRes
 
     @Override
     public byte[] encode(T value) {
-        SnapshotCodecs.onUse(type, false);
+        RecordCodecScope.onUse(type, false);
         BinaryValueWriter out = new BinaryValueWriter();
         values.write(Objects.requireNonNull(value, type.getSimpleName()), out);
         return out.toByteArray();
@@ -69,7 +69,7 @@ public final class RecordCodec<T> implements Codec.Plain<T>, Codec.LenientForRes
 
     @Override
     public T decode(byte[] bytes) {
-        SnapshotCodecs.onUse(type, true);
+        RecordCodecScope.onUse(type, true);
         return read(bytes, false);
     }
 

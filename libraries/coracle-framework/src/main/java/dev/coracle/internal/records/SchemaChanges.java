@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +42,11 @@ public record SchemaChanges(List<Change> list) {
         Set<String> all = new TreeSet<>(ids);
         all.addAll(others);
         return all;
+    }
+
+    public SchemaChanges plus(SchemaChanges others) {
+        return new SchemaChanges(
+                Stream.concat(list.stream(), others.list.stream()).distinct().toList());
     }
 
     public boolean isEmpty() {

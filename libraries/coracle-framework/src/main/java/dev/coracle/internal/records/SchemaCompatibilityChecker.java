@@ -2,7 +2,9 @@ package dev.coracle.internal.records;
 
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -35,10 +37,17 @@ public final class SchemaCompatibilityChecker {
         }
     }
 
+    /** A part of one of the new schema's types. */
+    private record Position(int type, int part) {}
+
     private final CodecSchema before;
     private final CodecSchema after;
     private final Set<List<Integer>> compared = new HashSet<>();
-    private final List<Change> changes = new ArrayList<>();
+    private final Map<Change, List<Position>> changes = new LinkedHashMap<>();
+
+    /** The part that is being compared. */
+    private Position current = new Position(0, 0);
+
     private boolean removed;
 
     private SchemaCompatibilityChecker(CodecSchema before, CodecSchema after) {
@@ -49,7 +58,27 @@ public final class SchemaCompatibilityChecker {
     public static List<Change> forbidden(CodecSchema before, CodecSchema after) {
         SchemaCompatibilityChecker search = new SchemaCompatibilityChecker(before, after);
         search.compareByName(before.codecs(), after.codecs());
-        return search.changes.stream().distinct().toList();
+        return List.copyOf(search.changes.keySet());
+    }
+
+    /** Returns the new schema, in which each record ends before its first component that has one of the given changes. */
+    static CodecSchema cutAt(List<Change> refused, CodecSchema before, CodecSchema after) {
+        SchemaCompatibilityChecker search = new SchemaCompatibilityChecker(before, after);
+        search.compareByName(before.codecs(), after.codecs());
+        List<CodecSchema.Type> types = new ArrayList<>(after.types());
+        for (Change change : refused) {
+            for (Position cut : search.changes.getOrDefault(change, List.of())) {
+                CodecSchema.Type type = types.get(cut.type);
+                List<CodecSchema.Part> parts =
+                        type.parts().stream().limit(cut.part).toList();
+                types.set(cut.type, new CodecSchema.Type(type.kind(), type.name(), parts));
+            }
+        }
+        return new CodecSchema(after.codecs(), types);
+    }
+
+    private void add(Change change) {
+        changes.computeIfAbsent(change, key -> new ArrayList<>()).add(current);
     }
 
     /**
@@ -76,10 +105,12 @@ public final class SchemaCompatibilityChecker {
         CodecSchema.Type old = before.typeOf(oldPart);
         CodecSchema.Type now = after.typeOf(newPart);
         if (!old.kind().equals(now.kind())) {
-            changes.add(new Change(Change.Kind.RETYPED, where + " changed from " + text(old) + " to " + text(now)));
+            add(new Change(Change.Kind.RETYPED, where + " changed from " + text(old) + " to " + text(now)));
         } else if (now.kind().equals(CodecSchema.RECORD)) {
             if (compared.add(List.of(oldPart.type(), newPart.type()))) {
-                compareComponents(old, now);
+                Position outer = current;
+                compareComponents(old, now, newPart.type());
+                current = outer;
             }
         } else if (now.kind().equals(CodecSchema.SEALED) || now.kind().equals(CodecSchema.ENUM)) {
             if (compared.add(List.of(oldPart.type(), newPart.type()))) {
@@ -92,16 +123,16 @@ public final class SchemaCompatibilityChecker {
         }
     }
 
-    private void compareComponents(CodecSchema.Type old, CodecSchema.Type now) {
+    private void compareComponents(CodecSchema.Type old, CodecSchema.Type now, int nowIndex) {
         List<String> oldNames = names(old.parts());
         removed |= now.parts().size() < oldNames.size();
         for (int i = 0; i < now.parts().size(); i++) {
             CodecSchema.Part part = now.parts().get(i);
             String where = now.name() + "." + part.name();
+            current = new Position(nowIndex, i);
             int position = oldNames.indexOf(part.name());
             if (position >= 0 && position != i) {
-                changes.add(new Change(
-                        Change.Kind.MOVED, where + " moved from position " + (position + 1) + " to " + (i + 1)));
+                add(new Change(Change.Kind.MOVED, where + " moved from position " + (position + 1) + " to " + (i + 1)));
             } else if (i < oldNames.size()) {
                 CodecSchema.Part oldPart = old.parts().get(i);
                 // If the old component has moved or had another type, that change is reported instead.
@@ -115,7 +146,7 @@ public final class SchemaCompatibilityChecker {
                             + (oldPart.name().startsWith(CodecSchemaMerger.REMOVED) ? "the removed " : "")
                             + oldNames.get(i);
                     String key = i + " " + (was.compareTo(where) < 0 ? was + " " + where : where + " " + was);
-                    changes.add(new Change(Change.Kind.RENAMED, text, key));
+                    add(new Change(Change.Kind.RENAMED, text, key));
                 }
                 compare(where, oldPart, part);
             }
@@ -132,7 +163,7 @@ public final class SchemaCompatibilityChecker {
         List<String> gained = namesOnlyIn(now, old);
         removed |= !lost.isEmpty();
         if (!lost.isEmpty() && !gained.isEmpty()) {
-            changes.add(new Change(
+            add(new Change(
                     Change.Kind.ALTERNATIVES, where + ": " + text(now) + " has " + gained + " in place of " + lost));
         }
         compareByName(old.parts(), now.parts());

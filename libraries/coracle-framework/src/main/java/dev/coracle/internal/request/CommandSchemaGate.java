@@ -7,10 +7,13 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.effects.state.EffectLogEntry;
+import dev.coracle.internal.effects.state.MessagePayload;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.records.CodecSchema;
 import dev.coracle.internal.records.ForeignDecoder;
+import dev.coracle.internal.records.SchemaConflict;
+import dev.coracle.internal.records.WriterSchema;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.ReceiverIdCheck;
 import dev.coracle.internal.rpc.RpcClientUtils;
@@ -20,10 +23,13 @@ import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.world.Caller;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryType;
 import dev.coracle.raft.RawNode;
 import dev.coracle.transport.grpc.internal.spi.CallHandler.Responder;
-import java.util.Arrays;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -31,10 +37,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a command out of the log while some member is known to lack one of its subtypes, constants or fields, because
- * that member would stop. Thread-safe.
+ * Keeps a command out of the log while some member is known to lack one of its subtypes, constants or fields, or to have
+ * another field in that place. That member would stop, or misread the command. Thread-safe.
  *
- * <p>A member exchanges the schema of its commands with all others when it starts, and with each new leader. A schema
+ * <p>A member exchanges the schema of its commands and results with all others when it starts, and with each new leader. A schema
  * changes only at a restart, so nothing is polled. Commands are inspected only while some member's schema differs.
  */
 public final class CommandSchemaGate {
@@ -43,11 +49,17 @@ public final class CommandSchemaGate {
 
     private static final int MAX_MEMBERS = 1024;
 
+    /** The accepted ID of a member that would stop itself because of any conflict, which others can therefore ignore. */
+    public static final String CHECKS_ITSELF = "new member";
+
     private record Obstacle(long member, String problem) {}
+
+    /** The commands of a member whose schema differs from this member's. */
+    private record Reader(ForeignDecoder decoder, @Nullable SchemaConflict conflict) {}
 
     private final Codec<?> commands;
     private final CodecSchema schema;
-    private final byte[] encoded;
+    private final Supplier<Set<String>> accepted;
     private final DeferredRaftNodeReference node;
     private final Supplier<Membership> membership;
     private final GroupAddressBook contacts;
@@ -55,8 +67,11 @@ public final class CommandSchemaGate {
     private final RetryAndDeadlineScheduler timer;
     private final MemberTiming timing;
 
-    /** The decoders of the members whose last reported schema differs from this member's. */
-    private final Map<Long, ForeignDecoder> differing = new ConcurrentSkipListMap<>();
+    /** The members whose last reported commands differ from this member's. */
+    private final Map<Long, Reader> differing = new ConcurrentSkipListMap<>();
+
+    /** The members whose last reported commands and results are this member's. */
+    private final Set<Long> agreeing = ConcurrentHashMap.newKeySet();
 
     /** The exchanges that refusals are waiting for, by member. */
     private final Map<Long, CompletableFuture<Boolean>> confirming = new ConcurrentHashMap<>();
@@ -64,11 +79,13 @@ public final class CommandSchemaGate {
     /**
      * Creates a member's gate.
      *
-     * @param declared the member's schema. The gate does nothing unless it describes the commands
+     * @param declared the member's schema. The gate does nothing unless it describes the commands or results
+     * @param accepted supplies the IDs of the changes that this member accepts
      */
     public CommandSchemaGate(
             Codec<?> commands,
             CodecSchema declared,
+            Supplier<Set<String>> accepted,
             DeferredRaftNodeReference node,
             Supplier<Membership> membership,
             GroupAddressBook contacts,
@@ -76,9 +93,8 @@ public final class CommandSchemaGate {
             RetryAndDeadlineScheduler timer,
             MemberTiming timing) {
         this.commands = commands;
-        this.schema =
-                declared.has(CodecSchema.COMMANDS) ? CodecSchema.of(CodecSchema.COMMANDS, commands) : CodecSchema.EMPTY;
-        this.encoded = schema.encode();
+        this.schema = declared.select(name -> name.equals(CodecSchema.COMMANDS) || name.equals(CodecSchema.RESULTS));
+        this.accepted = accepted;
         this.node = node;
         this.membership = membership;
         this.contacts = contacts;
@@ -117,15 +133,13 @@ public final class CommandSchemaGate {
             return CompletableFuture.completedFuture(false);
         }
         byte[] request =
-                ReceiverIdCheck.append(new ByteWriter().int64(node.id()).bytes(encoded), member);
+                ReceiverIdCheck.append(new ByteWriter().int64(node.id()).bytes(encoded()), member);
         return RpcClientUtils.send(caller, 0, address, CallKind.EXCHANGE_SCHEMA, request, GroupAddressBook.TIMEOUT)
                 .handle((reply, error) -> {
-                    boolean isOlder = error != null
-                            && RpcClientUtils.isUnknownKind(CallKind.EXCHANGE_SCHEMA, RpcClientUtils.text(error));
-                    if (error == null || isOlder) {
-                        record(member, isOlder ? encoded : reply);
+                    if (error == null) {
+                        record(member, reply);
                     }
-                    return error == null || isOlder;
+                    return error == null;
                 });
     }
 
@@ -135,21 +149,79 @@ public final class CommandSchemaGate {
         byte[] theirs = in.bytes("schema");
         if (ReceiverIdCheck.accepts(in, node.id(), responder)) {
             record(sender, theirs);
-            responder.answer(encoded);
+            responder.answer(encoded());
         }
     }
 
+    private byte[] encoded() {
+        return WriterSchema.of(schema).withAccepted(accepted.get()).encode();
+    }
+
     private void record(long member, byte[] theirs) {
+        WriterSchema other = WriterSchema.decodeOrUnknown(theirs);
+        if (other.declared().equals(schema) && agreeing.size() < MAX_MEMBERS) {
+            agreeing.add(member);
+        } else {
+            agreeing.remove(member);
+        }
+        CodecSchema own = schema.select(CodecSchema.COMMANDS::equals);
+        CodecSchema read = other.declared().select(CodecSchema.COMMANDS::equals);
         try {
-            CodecSchema other = Arrays.equals(theirs, encoded) ? CodecSchema.EMPTY : CodecSchema.decode(theirs);
-            if (!other.codecs().isEmpty() && !schema.codecs().isEmpty() && differing.size() < MAX_MEMBERS) {
-                differing.put(member, new ForeignDecoder(other));
+            if (!read.codecs().isEmpty()
+                    && !own.codecs().isEmpty()
+                    && !read.equals(own)
+                    && differing.size() < MAX_MEMBERS) {
+                SchemaConflict conflict = other.accepted().contains(CHECKS_ITSELF)
+                        ? null
+                        : SchemaConflict.of(own, read, other.acceptedWith(accepted.get()));
+                differing.put(member, new Reader(new ForeignDecoder(read), conflict));
                 return;
             }
         } catch (IllegalArgumentException unreadable) {
             // The schema counts as unknown.
         }
         differing.remove(member);
+    }
+
+    /** Returns whether a member is known to have this member's commands and results, or whether these are no records. */
+    public boolean agreesWith(long member) {
+        return schema.codecs().isEmpty() || agreeing.contains(member);
+    }
+
+    /** Returns what this member would misread in a leader's commands and results, or null. */
+    public @Nullable SchemaConflict conflictWith(WriterSchema leader) {
+        return SchemaConflict.of(leader.declared(), schema, leader.acceptedWith(accepted.get()));
+    }
+
+    /** Returns whether a conflict affects the command of a log entry. */
+    public boolean affects(SchemaConflict conflict, Entry entry) {
+        byte[] data = entry.data();
+        byte[] command = entry.type() == EntryType.NORMAL && data != null ? commandIn(data) : null;
+        return command != null && conflict.affects(commands, command);
+    }
+
+    private static byte @Nullable [] commandIn(byte[] data) {
+        try {
+            EntryEnvelope envelope = EntryEnvelope.decode(data);
+            if (envelope instanceof EntryEnvelope.Command plain) {
+                return plain.payload();
+            }
+            if (envelope instanceof EntryEnvelope.InSession inSession) {
+                return inSession.payload();
+            }
+            return envelope instanceof EntryEnvelope.OfEffects ? commandIn(EffectLogEntry.decode(data)) : null;
+        } catch (MalformedException noEnvelope) {
+            return null;
+        }
+    }
+
+    private static byte @Nullable [] commandIn(EffectLogEntry entry) throws MalformedException {
+        if (entry instanceof EffectLogEntry.Receive received
+                && received.refusal().isEmpty()) {
+            MessagePayload message = MessagePayload.decode(received.message());
+            return message.isReturn() ? null : message.body();
+        }
+        return entry instanceof EffectLogEntry.Keyed keyed ? keyed.command() : null;
     }
 
     /** Returns whether all commands pass, so that the caller need not present them. */
@@ -164,18 +236,7 @@ public final class CommandSchemaGate {
 
     /** Works like {@link #pass} for the data of a log entry, which has a command in its envelope. */
     void passEntry(byte[] data, long deadlineNanos, Reply<?> reply, Runnable propose) {
-        byte[] command;
-        try {
-            EntryEnvelope envelope = EntryEnvelope.decode(data);
-            command = envelope instanceof EntryEnvelope.Command plain
-                    ? plain.payload()
-                    : envelope instanceof EntryEnvelope.InSession inSession
-                            ? inSession.payload()
-                            : ((EffectLogEntry.Keyed) EffectLogEntry.decode(data)).command();
-        } catch (MalformedException e) {
-            throw new IllegalStateException("a checked command has no envelope", e);
-        }
-        pass(command, deadlineNanos, reply, propose);
+        pass(Objects.requireNonNull(commandIn(data)), deadlineNanos, reply, propose);
     }
 
     /**
@@ -224,13 +285,17 @@ public final class CommandSchemaGate {
         return own;
     }
 
+    private @Nullable String problem(Reader reader, byte[] command) {
+        return reader.conflict != null && reader.conflict.affects(commands, command)
+                ? "its records differ: " + reader.conflict.changes().text()
+                : reader.decoder.problem(commands, command);
+    }
+
     private @Nullable Obstacle obstacleTo(byte[] command) {
         Membership current = membership.get();
         differing.keySet().removeIf(id -> current.table().removed().contains(id));
-        for (Map.Entry<Long, ForeignDecoder> other : differing.entrySet()) {
-            String problem = current.table().member(other.getKey()) == null
-                    ? null
-                    : other.getValue().problem(commands, command);
+        for (Map.Entry<Long, Reader> other : differing.entrySet()) {
+            String problem = current.table().member(other.getKey()) == null ? null : problem(other.getValue(), command);
             if (problem != null && new ForeignDecoder(schema).problem(commands, command) == null) {
                 return new Obstacle(other.getKey(), problem);
             }

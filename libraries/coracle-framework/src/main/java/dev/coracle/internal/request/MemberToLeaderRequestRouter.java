@@ -1,6 +1,7 @@
 package dev.coracle.internal.request;
 
 import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.MemberTiming;
@@ -21,6 +22,9 @@ public final class MemberToLeaderRequestRouter extends LeaderRequestRouter {
     private final Executor codecs;
     private final ResultDecoder results;
 
+    /** Supplies the reason why this member would misread the results of its leader, or null. */
+    private final Supplier<@Nullable String> schemaRefusal;
+
     public MemberToLeaderRequestRouter(
             DeferredRaftNodeReference node,
             Supplier<@Nullable LeaderTaskContext> context,
@@ -28,7 +32,8 @@ public final class MemberToLeaderRequestRouter extends LeaderRequestRouter {
             RetryAndDeadlineScheduler timer,
             MemberTiming timing,
             Executor codecs,
-            ResultDecoder results) {
+            ResultDecoder results,
+            Supplier<@Nullable String> schemaRefusal) {
         super(new RequestRetryQueue());
         this.node = node;
         this.context = context;
@@ -37,6 +42,7 @@ public final class MemberToLeaderRequestRouter extends LeaderRequestRouter {
         this.timing = timing;
         this.codecs = codecs;
         this.results = results;
+        this.schemaRefusal = schemaRefusal;
     }
 
     @Override
@@ -112,6 +118,11 @@ public final class MemberToLeaderRequestRouter extends LeaderRequestRouter {
                     Failure.Kind.NO_LEADER,
                     leader,
                     "the address of " + MemberIds.nameOf(leader) + " is not known yet"));
+            return;
+        }
+        String refusal = attempt.task().kind().usesCodecs() ? schemaRefusal.get() : null;
+        if (refusal != null) {
+            attempt.giveUp(ReplyCallbackFactory.refused(refusal));
             return;
         }
         if (foreign.forward(attempt, leader, address)) {

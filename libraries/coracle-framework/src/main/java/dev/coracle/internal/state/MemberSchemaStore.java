@@ -1,18 +1,29 @@
 package dev.coracle.internal.state;
 
-import dev.coracle.internal.records.CodecSchema;
 import dev.coracle.internal.records.SchemaChanges;
 import dev.coracle.internal.records.WriterSchema;
+import java.util.Set;
+import java.util.function.UnaryOperator;
 
 /** The stored schema of a running member's data, and the changes that the member accepts. Implementations are thread-safe. */
 public interface MemberSchemaStore {
-    /** Returns the schema for clients, new members and backups. */
+    /** Returns the schema for clients, other members and backups. Its declared codecs are the application's. */
     WriterSchema served();
 
-    /** Returns the codecs that the member's snapshots were seen to use. */
-    CodecSchema snapshots();
+    /** Changes the recorded classes, and stores them. */
+    void update(UnaryOperator<WriterSchema> change);
 
-    void setSnapshots(CodecSchema codecs);
+    /** Returns the IDs of all changes that this member accepts. */
+    Set<String> accepted();
+
+    /** Returns the incompatible changes from a writer's declared and stored codecs to the application's. */
+    SchemaChanges changesFrom(WriterSchema writer);
+
+    /** Records that this member's data will include a writer's, whose {@linkplain #changesFrom changes} it accepts. */
+    void inherit(WriterSchema writer);
+
+    /** Returns the error message for changes with which the given data would be misread. */
+    String refusal(SchemaChanges changes, String data);
 
     /**
      * Requires that the application or the writer accepts the changes, and remembers the renames among them.

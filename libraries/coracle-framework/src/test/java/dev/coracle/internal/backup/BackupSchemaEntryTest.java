@@ -3,9 +3,9 @@ package dev.coracle.internal.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Codec;
+import dev.coracle.internal.records.ClassSchemas;
 import dev.coracle.internal.records.CodecSchema;
 import dev.coracle.internal.records.SchemaChanges;
-import dev.coracle.internal.records.SnapshotCodecs;
 import dev.coracle.internal.records.WriterSchema;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Entry;
@@ -38,15 +38,10 @@ class BackupSchemaEntryTest {
 
     private static final Entry COMMAND = new Entry(3, 1, EntryType.NORMAL, new byte[] {1, 7});
 
-    @SuppressWarnings("try") // The scope is only closed.
     private static WriterSchema schema() {
         Codec<Order> orders = Codec.records(Order.class);
-        SnapshotCodecs used = new SnapshotCodecs(false);
-        try (SnapshotCodecs.Scope unused = used.observe()) {
-            orders.encode(new Order("rope", 1));
-        }
         return WriterSchema.of(CodecSchema.of(orders, Codec.utf8(), null))
-                .withSnapshots(used.schema())
+                .withSnapshots(ClassSchemas.of(List.of(Order.class)))
                 .plusRenames(Set.of("shape-4511e7d0"));
     }
 

@@ -132,6 +132,12 @@ public final class IncomingMessageQueue implements Transport.Inbound {
         return count;
     }
 
+    /** Reports a stored snapshot that the node must delete. If the queue is full, the next start deletes it. */
+    public void discard(Message.InstallSnapshot message) {
+        var unused = snapshots.offer(new ReceivedSnapshot(message, true));
+        help.run();
+    }
+
     private boolean take(long messageGroup, Message message) {
         String fault = fault(messageGroup, message);
         if (fault != null) {

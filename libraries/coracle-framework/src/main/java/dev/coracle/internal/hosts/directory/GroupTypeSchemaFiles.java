@@ -7,6 +7,8 @@ import dev.coracle.internal.directory.CodecSchemaFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.SchemaFileIo;
 import dev.coracle.internal.extension.SchemaRecordingStateMachine;
+import dev.coracle.internal.records.ClientSchema;
+import dev.coracle.internal.records.CodecSchema;
 import dev.coracle.internal.records.SchemaChanges;
 import dev.coracle.internal.records.WriterSchema;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -118,15 +120,20 @@ public final class GroupTypeSchemaFiles {
         return file == null ? WriterSchema.UNKNOWN : file.served();
     }
 
+    /** Returns the schema of the messages that this host's groups send to a group of the given type. */
+    public ClientSchema forMessages(String type) {
+        return stores.containsKey(type)
+                ? ClientSchema.NONE
+                : new ClientSchema(served(type).declared().select(CodecSchema.COMMANDS::equals), accepted(type));
+    }
+
     /** Returns why this host's application would misread a backup of the given type, or null if it would not. */
     public @Nullable String refusal(String type, WriterSchema backup) {
         CodecSchemaFile file = codecs.get(type);
         if (file == null || stores.containsKey(type)) {
             return null;
         }
-        SchemaChanges changes = SchemaChanges.of(
-                        backup.declared(), file.served().declared())
-                .without(backup.acceptedWith(file.accepted()));
+        SchemaChanges changes = file.changesFrom(backup).without(backup.acceptedWith(file.accepted()));
         return changes.isEmpty()
                 ? null
                 : changes.refusal("the backup", "the restore's acceptCodecShape", backup.accepted());
@@ -139,10 +146,11 @@ public final class GroupTypeSchemaFiles {
             return WriterSchema.UNKNOWN;
         }
         WriterSchema own = CodecSchemaFile.readStopped(disk, replica);
-        return own.declared().codecs().isEmpty()
-                ? CodecSchemaFile.read(SchemaFileIo.ofType(disk, host, CodecSchemaFile.NAME, type))
-                        .withSnapshots(own.snapshots())
-                : own;
+        if (!own.declared().codecs().isEmpty()) {
+            return own;
+        }
+        WriterSchema ofType = CodecSchemaFile.read(SchemaFileIo.ofType(disk, host, CodecSchemaFile.NAME, type));
+        return own.withDeclared(ofType.declared()).plusRenames(ofType.renames());
     }
 
     /**

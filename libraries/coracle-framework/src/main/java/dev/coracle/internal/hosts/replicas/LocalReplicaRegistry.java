@@ -214,7 +214,9 @@ public final class LocalReplicaRegistry {
         GroupMetadata metadata = lifecycle == null ? null : lifecycle.metadata();
         return lifecycle == null || metadata == null || metadata.id() != group.id()
                 ? null
-                : lifecycle.clients().route(() -> factory.newRoute(lifecycle, root, ClientSchema.NONE));
+                : lifecycle
+                        .clients()
+                        .route(() -> factory.newRoute(lifecycle, root, files.shapes.forMessages(lifecycle.type())));
     }
 
     /**
