@@ -44,7 +44,7 @@ final class AsyncTimeoutStatusConfigurer implements WebMvcConfigurer {
 
         private static boolean isIdempotent(NativeWebRequest request) {
             return request.getNativeRequest() instanceof HttpServletRequest servlet
-                    && RequestIdempotency.isIdempotent(HttpMethod.valueOf(servlet.getMethod()), request);
+                    && RequestIdempotency.isIdempotent(HttpMethod.valueOf(servlet.getMethod()));
         }
     }
 

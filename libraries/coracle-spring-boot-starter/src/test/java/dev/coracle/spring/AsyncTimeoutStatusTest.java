@@ -65,7 +65,7 @@ class AsyncTimeoutStatusTest {
             for (String path : List.of("/future", "/task")) {
                 assertThat(statusAfterTimeout(web, "POST", path, "")).isEqualTo(504);
                 assertThat(statusAfterTimeout(web, "PATCH", path, " ")).isEqualTo(504);
-                assertThat(statusAfterTimeout(web, "POST", path, "order-1")).isEqualTo(503);
+                assertThat(statusAfterTimeout(web, "POST", path, "order-1")).isEqualTo(504);
                 assertThat(statusAfterTimeout(web, "GET", path, "")).isEqualTo(503);
             }
         });

@@ -167,7 +167,7 @@ class RaftExceptionAdviceTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"POST,,504", "PATCH,,504", "POST,' ',504", "POST,order-1,503", "PUT,,503", "DELETE,,503", "GET,,503"})
+    @CsvSource({"POST,,504", "PATCH,,504", "PATCH,key-1,504", "POST,key-1,504", "PUT,,503", "DELETE,,503", "GET,,503"})
     void onlyAnIdempotentRequestIsInvitedToRetry(String method, String key, int status) throws Exception {
         RequestBuilder checkout = servlets -> {
             MockHttpServletRequest request = get("/checkout").buildRequest(servlets);
