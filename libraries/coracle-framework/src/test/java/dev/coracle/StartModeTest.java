@@ -66,18 +66,22 @@ class StartModeTest {
     }
 
     @Test
-    void aDirectoryWithDataAndAMemberInMemoryNeedNone() throws Exception {
+    void aDirectoryWithDataNeedsNone() throws Exception {
         cluster.start("a").propose("one").join();
         cluster.stop("a");
         assertThat(start(builder -> {}).propose("two").join()).isEqualTo(2);
-        cluster.stop("a");
-        try (var raft = Raft.builder(new Journal(), Codec.utf8(), Codec.int64())
-                .raftAddress(listen)
-                .advertiseAddress(ADVERTISED)
-                .inMemory()
-                .start()) {
-            assertThat(raft.propose("one").join()).isEqualTo(1);
-        }
+    }
+
+    @Test
+    void aMemberInMemoryNeedsOneUnlessItsPortIsZero() throws Exception {
+        cluster.inMemory();
+        assertThatThrownBy(() -> start(builder -> {}))
+                .isInstanceOf(StartException.class)
+                .hasMessageContainingAll("inMemory: ", "set founders", "set join", "use port 0");
+        assertThat(start(builder -> builder.raftAddress("127.0.0.1:0"))
+                        .propose("one")
+                        .join())
+                .isEqualTo(1);
     }
 
     @ParameterizedTest

@@ -26,6 +26,7 @@ public final class Jvm {
     private String classesFirst = "";
 
     private Jvm() {
+        options.add("-D" + Ports.UNUSED_HOST + "=127.0.0.1");
         ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
                 .filter(option -> option.startsWith("--sun-misc-unsafe"))
                 .forEach(options::add);

@@ -29,6 +29,13 @@ public final class Ports {
 
     private static int next = FIRST;
 
+    /** The system property that spares first members on 127.0.0.1 the wait for an earlier cluster's calls. */
+    static final String UNUSED_HOST = "coracle.test.unusedHost";
+
+    static {
+        System.setProperty(UNUSED_HOST, "127.0.0.1");
+    }
+
     private Ports() {}
 
     /** Returns a port on which nobody listens. */

@@ -65,6 +65,8 @@ public final class DuplicateClusterDetector {
      */
     private boolean callDeferred;
 
+    private volatile boolean waiting;
+
     /** The addresses of the callers that are being probed. Accessed only by the worker thread. */
     private final Set<String> probing = new HashSet<>();
 
@@ -122,6 +124,14 @@ public final class DuplicateClusterDetector {
                 + other + "\"";
     }
 
+    /**
+     * Sets whether this member delays its first start so that an earlier cluster can reach it. It has no data to lose
+     * yet, so it stops whichever member ID that cluster expects at this address.
+     */
+    public void setWaiting(boolean isWaiting) {
+        waiting = isWaiting;
+    }
+
     /** Returns a warning for each other cluster that has mistaken this member for one of its own. */
     public List<String> warnings() {
         synchronized (warnings) {
@@ -137,6 +147,9 @@ public final class DuplicateClusterDetector {
         ClusterIdentityFile file = directory.member();
         if (settings.ignoreCluster != 0 && caller.clusterId() == settings.ignoreCluster) {
             release();
+        } else if (waiting && isFounderHere(file) && mayBeFirstCluster(caller, file)) {
+            stop(caller);
+            return;
         } else if (isFounderHere(file) && file.knowsAllFounders() && mayBeFirstCluster(caller, file)) {
             probe(caller);
         }

@@ -81,8 +81,13 @@ public final class RaftNodeStarter {
         runner.run();
         watchRestore();
         if (leadsFirst) {
-            worker.execute(() -> campaign(MAX_CAMPAIGN_ATTEMPTS));
+            campaign();
         }
+    }
+
+    /** Makes the running node campaign without waiting for the election timeout, unless it knows a leader. */
+    public void campaign() {
+        worker.execute(() -> campaign(MAX_CAMPAIGN_ATTEMPTS));
     }
 
     private void watchRestore() {

@@ -3,12 +3,14 @@ package dev.coracle.internal.process;
 import dev.coracle.Member;
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
+import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ProtocolErrorPhrase;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.identity.DuplicateClusterDetector;
 import dev.coracle.internal.identity.InitialMemberIdCheck;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.MemberLifecycle;
@@ -22,6 +24,7 @@ import dev.coracle.internal.world.BlockingWaitUtils;
 import dev.coracle.internal.world.Caller;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.StorageException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -50,6 +53,7 @@ final class MemberStarter {
     private final MemberTiming timing;
     private final World.Threads threads;
     private final DataDirectory directory;
+    private final DuplicateClusterDetector duplicates;
     private final Runnable onNodeStarted;
 
     MemberStarter(
@@ -64,6 +68,7 @@ final class MemberStarter {
             MemberTiming timing,
             World.Threads threads,
             DataDirectory directory,
+            DuplicateClusterDetector duplicates,
             Runnable onNodeStarted) {
         this.nodeStart = nodeStart;
         this.node = node;
@@ -76,19 +81,27 @@ final class MemberStarter {
         this.timing = timing;
         this.threads = threads;
         this.directory = directory;
+        this.duplicates = duplicates;
         this.onNodeStarted = onNodeStarted;
     }
 
     /**
      * Starts the member. Returns once the member participates in the cluster, or once its start depends only on other
      * members.
+     *
+     * @param firstStartWait see {@link StartModeGuard#firstStartWait}
      */
-    void start(MemberConfiguration<?, ?, ?> settings, long deadlineNanos) throws StartException, StorageException {
+    void start(MemberConfiguration<?, ?, ?> settings, Duration firstStartWait, long deadlineNanos)
+            throws StartException, StorageException {
         ClusterIdentityFile file = directory.member();
-        if (protocol.needsConfirmation(file)) {
+        boolean isAlone = file.isFirstMember() && file.firstMembers().size() == 1;
+        if (file.state() == ClusterIdentityFile.State.NEW && isAlone && !firstStartWait.isZero()) {
+            runAfter(firstStartWait, file.dialect());
+            nodeStart.awaitRestored();
+        } else if (protocol.needsConfirmation(file)) {
             runConfirmed(file, settings.level);
         } else {
-            run();
+            run(true);
             nodeStart.awaitRestored();
         }
         if (directory.member().state() == ClusterIdentityFile.State.JOINING) {
@@ -107,7 +120,7 @@ final class MemberStarter {
         CompletableFuture<VoidResult> running = check.confirmed().thenApply(confirmed -> {
             try {
                 directory.change(known -> known.withFoundersOf(check.lowestLevel()));
-                run();
+                run(true);
                 return confirmed;
             } catch (StorageException | StartException e) {
                 throw new CompletionException(e);
@@ -132,7 +145,27 @@ final class MemberStarter {
         }
     }
 
-    private void run() throws StorageException, StartException {
+    /** Starts a lone initial member, which must not lead before members of an earlier cluster could have reached it. */
+    private void runAfter(Duration wait, Dialect dialect) throws StorageException, StartException {
+        if (dialect == Dialect.NATIVE) {
+            duplicates.setWaiting(true);
+            pause(wait);
+            duplicates.setWaiting(false);
+            run(true);
+        } else {
+            // raftify has no handshake, so the node itself must hear from the earlier cluster's leader.
+            run(false);
+            pause(wait);
+            nodeStart.campaign();
+        }
+    }
+
+    private void pause(Duration wait) throws StorageException, StartException {
+        awaitUntil(new CompletableFuture<>(), timing.nanoTime() + wait.toNanos());
+        nodeStart.requireRunning();
+    }
+
+    private void run(boolean mayCampaign) throws StorageException, StartException {
         ClusterIdentityFile file = directory.member();
         boolean fresh = file.state() == ClusterIdentityFile.State.NEW;
         if (!fresh && !directory.holdsLog()) {
@@ -142,7 +175,7 @@ final class MemberStarter {
                     + " and use the kind of log that it had before; or remove the member from its cluster and let it"
                     + " join again with an empty directory");
         }
-        nodeStart.run(leadsFirst(file, fresh));
+        nodeStart.run(mayCampaign && leadsFirst(file, fresh));
         protocol.start();
         onNodeStarted.run();
     }

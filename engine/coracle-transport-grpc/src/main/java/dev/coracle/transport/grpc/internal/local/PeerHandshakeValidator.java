@@ -59,16 +59,24 @@ public final class PeerHandshakeValidator {
         return verdict;
     }
 
+    /** Tells the listener if a handshake is from another cluster. A node that has not started yet may wait for that. */
+    public void reportOtherCluster(Handshake handshake) {
+        if (handshake.version() != Handshake.VERSION || handshake.clusterId() == config.clusterId) {
+            return;
+        }
+        if (handshake.receiver() == config.id) {
+            config.listener.mistaken(handshake);
+        } else {
+            config.listener.misaddressed(handshake);
+        }
+    }
+
     private Verdict verdictFor(Handshake handshake, Connection connection) {
         if (handshake.version() != Handshake.VERSION) {
             return mismatch(RefusalCode.VERSION, "version", Handshake.VERSION, handshake.version());
         }
         if (handshake.clusterId() != config.clusterId) {
-            if (handshake.receiver() == config.id) {
-                config.listener.mistaken(handshake);
-            } else {
-                config.listener.misaddressed(handshake);
-            }
+            reportOtherCluster(handshake);
             if (config.admission.isWaiting()) {
                 return NOT_A_MEMBER_YET;
             }

@@ -165,6 +165,7 @@ public final class InboundStream {
 
     private void onHandshake(Handshake received) {
         if (!inbox.isStarted()) {
+            admission.reportOtherCluster(received);
             end(Status.UNAVAILABLE.withDescription(GrpcStatusTranslator.STARTING));
             return;
         }

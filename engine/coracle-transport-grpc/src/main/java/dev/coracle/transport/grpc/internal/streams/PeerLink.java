@@ -1,6 +1,7 @@
 package dev.coracle.transport.grpc.internal.streams;
 
 import dev.coracle.codec.internal.Codec;
+import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Message;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
 import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
@@ -10,6 +11,8 @@ import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import dev.coracle.transport.grpc.internal.wire.Batch;
 import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
 import io.grpc.SynchronizationContext;
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -32,6 +35,11 @@ public abstract class PeerLink {
      * in an orderly way or has not started yet. These attempts take about a minute.
      */
     private static final int ATTEMPTS_BEFORE_WARNING = 30;
+
+    private static final int LOOPBACK_ATTEMPTS_BEFORE_WARNING = 240;
+
+    /** The longest backoff on loopback, where a member that has lost its data waits only briefly to be contacted. */
+    private static final int LOOPBACK_BACKOFF_MILLIS = 250;
 
     private static final int MAX_REASONS = 10;
 
@@ -58,6 +66,8 @@ public abstract class PeerLink {
 
     // Accessed only by tasks on the "serial" executor, which run one at a time.
     protected @Nullable String address;
+
+    private boolean isLoopback;
 
     boolean closed;
     private SynchronizationContext.@Nullable ScheduledHandle nextAttempt;
@@ -146,11 +156,18 @@ public abstract class PeerLink {
             if (!closed && !newAddress.equals(address)) {
                 disconnect("its address changed");
                 address = newAddress;
+                isLoopback = isLoopback(HostPort.parse(newAddress, "address").host());
                 loggedConnected = false;
                 backoff.reset();
                 retryNow();
             }
         });
+    }
+
+    /** Asks no name server, because the link's tasks must not block. */
+    private static boolean isLoopback(String host) {
+        InetAddress ip = NetUtil.createInetAddressFromIpAddressString(host);
+        return ip == null ? host.equalsIgnoreCase("localhost") : ip.isLoopbackAddress();
     }
 
     /**
@@ -218,7 +235,11 @@ public abstract class PeerLink {
      * once per attempt.
      */
     int retryDelayMillis() {
-        return backoff.nextDelayMillis();
+        return isLoopback ? backoff.nextDelayMillis(LOOPBACK_BACKOFF_MILLIS) : backoff.nextDelayMillis();
+    }
+
+    private int attemptsBeforeWarning() {
+        return isLoopback ? LOOPBACK_ATTEMPTS_BEFORE_WARNING : ATTEMPTS_BEFORE_WARNING;
     }
 
     private void unreachable(String reason) {
@@ -229,7 +250,7 @@ public abstract class PeerLink {
         boolean isNewReason = !reason.equals(GrpcStatusTranslator.STARTING)
                 && loggedReasons.size() < MAX_REASONS
                 && loggedReasons.add(reason);
-        if (outage == Outage.UNEXPECTED ? isNewReason : failedAttempts == ATTEMPTS_BEFORE_WARNING) {
+        if (outage == Outage.UNEXPECTED ? isNewReason : failedAttempts == attemptsBeforeWarning()) {
             LOG.warn("{} at {}: cannot be reached: {}", TransportLogging.node(peer), address, reason);
         } else if (outage == Outage.NEVER_CONNECTED && isNewReason && !reason.contains("Connection refused")) {
             // A closed port is normal while the cluster starts. Other reasons may point to a wrong setting.
@@ -243,7 +264,7 @@ public abstract class PeerLink {
     protected final void markConnected() {
         if (!loggedConnected) {
             loggedConnected = true;
-            if (outage == Outage.NEVER_CONNECTED && failedAttempts < ATTEMPTS_BEFORE_WARNING) {
+            if (outage == Outage.NEVER_CONNECTED && failedAttempts < attemptsBeforeWarning()) {
                 LOG.debug("{} at {}: connected", TransportLogging.node(peer), address);
             } else {
                 LOG.info("{} at {}: connected", TransportLogging.node(peer), address);

@@ -16,7 +16,12 @@ public final class Backoff {
 
     /** Returns the next delay and doubles the one after it, up to the maximum. */
     public int nextDelayMillis() {
-        int half = nextMillis / 2;
+        return nextDelayMillis(MAX_MILLIS);
+    }
+
+    /** Works like {@link #nextDelayMillis()}, but returns at most {@code limitMillis}. */
+    public int nextDelayMillis(int limitMillis) {
+        int half = Math.min(nextMillis, limitMillis) / 2;
         nextMillis = Math.min(2 * nextMillis, MAX_MILLIS);
         return half + random.next(half + 1);
     }
