@@ -3,6 +3,7 @@ package dev.coracle;
 import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.access.GroupService;
 import dev.coracle.internal.command.ClientEnvironment;
+import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.extension.DecidingStateMachine;
 import dev.coracle.internal.hosts.client.StoreClientRouting;
 import dev.coracle.internal.world.World;
@@ -112,6 +113,11 @@ final class PackageAccess extends FrameworkAccess {
     public <C, R extends @Nullable Object, S extends StateMachine<C, R>> Optional<GroupService<C, R, S>> service(
             RaftHost host, String name, GroupType<C, R, S> type) {
         return host.service(name, type);
+    }
+
+    @Override
+    public boolean mayHavePredecessor(Raft<?, ?, ?> member) {
+        return member.mayHavePredecessor() || ClusterIds.isRestored(member.clusterId());
     }
 
     @Override

@@ -396,6 +396,10 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         return engine().context().identity().clusterId();
     }
 
+    boolean mayHavePredecessor() {
+        return engine().settings().mayHavePredecessor;
+    }
+
     /** Returns the wire protocol (dialect) that the cluster uses. */
     public Dialect dialect() {
         return engineOrRoot().context().identity().dialect();

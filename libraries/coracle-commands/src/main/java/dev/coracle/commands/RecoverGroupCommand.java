@@ -6,6 +6,7 @@ import dev.coracle.GroupStatus;
 import dev.coracle.HostClient;
 import dev.coracle.Member;
 import dev.coracle.PlacementStatus;
+import dev.coracle.StoreRevisions;
 import dev.coracle.node.text.TerminalText;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -38,6 +39,12 @@ final class RecoverGroupCommand extends GroupAdminCommands.Operation {
             description = "Gives the named group an empty state, if neither a replica nor a backup is left.")
     private boolean empty;
 
+    @Option(
+            names = "--small-revisions",
+            description = "With --empty: keeps a store's revisions below 10^14, for clients in Lua. Fencing tokens"
+                    + " decrease if the store has ever run with larger ones.")
+    private boolean small;
+
     @Option(names = "--yes", description = GroupLifecycleCommands.YES)
     private boolean yes;
 
@@ -45,6 +52,9 @@ final class RecoverGroupCommand extends GroupAdminCommands.Operation {
     int run(HostClient hosts, PrintWriter out) {
         if (name == null ? !all || empty : all) {
             throw new IllegalArgumentException("NAME: give either a group or --all; --empty needs a group");
+        }
+        if (small && !empty) {
+            throw new IllegalArgumentException("--small-revisions: needs --empty");
         }
         boolean well = true;
         if (name == null) {
@@ -149,7 +159,9 @@ final class RecoverGroupCommand extends GroupAdminCommands.Operation {
                 group,
                 yes);
         try {
-            hosts.restore(GroupRestore.empty(group).replacing());
+            hosts.restore(GroupRestore.empty(group)
+                    .replacing()
+                    .revisions(small ? StoreRevisions.SMALL : StoreRevisions.LARGE));
         } catch (IOException e) {
             throw new CommandFailedException(TerminalText.escape(String.valueOf(e.getMessage())));
         }

@@ -141,6 +141,12 @@ public abstract class FrameworkAccess {
     public abstract <C, R extends @Nullable Object, S extends StateMachine<C, R>>
             Optional<GroupService<C, R, S>> service(RaftHost host, String name, GroupType<C, R, S> type);
 
+    /**
+     * Returns whether clients may have used another group in place of this member's, because that one was restored,
+     * emptied or deleted. The catalogue forgets deleted names, so the deletion of any older group counts.
+     */
+    public abstract boolean mayHavePredecessor(Raft<?, ?, ?> member);
+
     /** Returns the object of the given class that a host's state machines share, and creates it on the first call. */
     public abstract <T> T attachment(RaftHostBuilder builder, Class<T> type, Supplier<T> factory);
 

@@ -165,6 +165,16 @@ public final class PostRestoreRevisionEntryBuilder {
     }
 
     /**
+     * Returns a log entry that follows {@code last} and assigns an emptied store to a fictitious cluster. Without it,
+     * {@link #entryAfter} would not raise the revision.
+     */
+    public Entry placeholderAfter(EntryId last) {
+        Entry entry = beginAfter(last, -1, 0);
+        readEntry(entry);
+        return entry;
+    }
+
+    /**
      * Returns a log entry that follows {@code last} and contains the store's {@code Begin} command, which assigns the
      * store to the new cluster.
      *
@@ -181,6 +191,10 @@ public final class PostRestoreRevisionEntryBuilder {
                     "small revisions: an earlier restore or recovery has raised this store's revisions above"
                             + " 10^14, and they must not decrease; retry without that option");
         }
+        return beginAfter(last, clusterId, nowMillis);
+    }
+
+    private static Entry beginAfter(EntryId last, long clusterId, long nowMillis) {
         return new Entry(
                 last.term(),
                 last.index() + 1,

@@ -265,6 +265,11 @@ public record GroupCatalogueState(
         return paused || hasAssignments() ? WITH_ASSIGNMENTS : FIRST_VERSION;
     }
 
+    /** Returns whether a group that is older than the given one has been deleted. */
+    public boolean hasDeletedBefore(GroupMetadata group) {
+        return groups.values().stream().filter(other -> other.id() < group.id()).count() < group.id() - 1;
+    }
+
     public byte[] encode() {
         int version = version();
         ByteWriter out =

@@ -247,6 +247,10 @@ public final class OnlineRestoreClient {
                 Bytes.EMPTY,
                 CompatibilityVersion.ofHosts(traits.onDisk()));
         if (small != null) {
+            if (restored.last().index() == 0) {
+                sender.accept(small.placeholderAfter(last));
+                last = new EntryId(last.term(), last.index() + 1);
+            }
             sender.accept(small.entryAfter(last, restorePlan.clusterId(), world.timeMillis()));
         } else {
             group.release(release, restored, restorePlan.group(), last, restorePlan.clusterId());

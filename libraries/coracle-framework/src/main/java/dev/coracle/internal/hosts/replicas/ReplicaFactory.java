@@ -7,6 +7,7 @@ import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.GroupMemberIdentity;
+import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.effects.leader.MessageRecipientLookup;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.hosts.catalogue.GroupCatalogueState;
@@ -198,6 +199,8 @@ public final class ReplicaFactory {
             SplittableRandom ids = newRandom();
             settings.firstUniqueId = new UUID(ids.nextLong(), ids.nextLong());
         }
+        settings.mayHavePredecessor = settings.service != null
+                && (ClusterIds.isRestored(clusterId()) || placement.catalogue().hasDeletedBefore(group));
         settings.budgets = budgets.forGroup(group.id());
         settings.skippedEntries = host.skippedEntries.stream()
                 .filter(entry -> entry.clusterId() == group.clusterId())

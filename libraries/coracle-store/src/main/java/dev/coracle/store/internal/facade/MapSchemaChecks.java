@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** Caches the checks of recently used maps, because applications often call {@code Store.map} for each request. Thread-safe. */
@@ -19,6 +20,7 @@ final class MapSchemaChecks {
 
     private final Keys keys;
     private final StoreCallbackScheduler scheduler;
+    private final AtomicLong schemaCount = new AtomicLong();
 
     /** The checks, least recently used first. Guarded by {@code this}. */
     private final Map<Use, MapSchemaCheck> checks = new LinkedHashMap<>(16, 0.75f, true);
@@ -38,7 +40,8 @@ final class MapSchemaChecks {
         synchronized (this) {
             MapSchemaCheck check = checks.computeIfAbsent(
                     new Use(name, values.getClass(), records.get(), accepted),
-                    use -> new MapSchemaCheck(name, CodecSchema.of("values", values), accepted, keys, scheduler));
+                    use -> new MapSchemaCheck(
+                            name, CodecSchema.of("values", values), accepted, keys, scheduler, schemaCount));
             if (checks.size() > MAX_MAPS) {
                 checks.remove(checks.keySet().iterator().next());
             }

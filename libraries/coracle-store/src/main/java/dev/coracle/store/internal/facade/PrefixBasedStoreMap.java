@@ -76,7 +76,7 @@ final class PrefixBasedStoreMap<V> implements StoreMap<V> {
         this.watches = watches;
         this.scheduler = scheduler;
         this.timeout = timeout;
-        prefix = LockAndMapKeyNaming.utf8("name", "map:" + LockAndMapKeyNaming.escape(name) + "/");
+        prefix = LockAndMapKeyNaming.utf8("name", LockAndMapKeyNaming.MAPS + LockAndMapKeyNaming.escape(name) + "/");
         schema = schemas.of(name, values, acceptedShapes);
     }
 
@@ -323,7 +323,7 @@ final class PrefixBasedStoreMap<V> implements StoreMap<V> {
     }
 
     private CompletableFuture<Result.Put> write(Op.Put put) {
-        return schema == null ? keys.put(put) : schema.beforeWrite(() -> keys.put(put));
+        return schema == null ? keys.put(put) : schema.write(put, keys::put, Result.Put.class);
     }
 
     private Optional<V> firstValue(Result.Get found) {
@@ -333,7 +333,9 @@ final class PrefixBasedStoreMap<V> implements StoreMap<V> {
     private CompletableFuture<Boolean> runIfUnchanged(String key, long modRevision, Op change) {
         Op.Txn txn = Op.when(Compare.modRevision(spanOf(key), modRevision)).then(change);
         return scheduler.map(
-                schema != null && change instanceof Op.Put ? schema.beforeWrite(() -> keys.txn(txn)) : keys.txn(txn),
+                schema != null && change instanceof Op.Put
+                        ? schema.write(txn, keys::txn, Result.Txn.class)
+                        : keys.txn(txn),
                 Result.Txn::succeeded);
     }
 

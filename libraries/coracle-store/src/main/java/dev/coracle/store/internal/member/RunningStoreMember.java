@@ -3,7 +3,9 @@ package dev.coracle.store.internal.member;
 import dev.coracle.ClientSession;
 import dev.coracle.Consistency;
 import dev.coracle.Raft;
+import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.internal.world.World;
+import dev.coracle.store.Op;
 import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreStatus;
 import dev.coracle.store.internal.client.StoreConnection;
@@ -35,11 +37,14 @@ public final class RunningStoreMember implements StoreConnection {
     private final HeapBudgetMonitor heaps;
     private final LocalWriteLimiter ownWrites;
     private final LocalQueryRouter ownQuestions;
+    private final MapSchemaSweeper schemas;
+    private final boolean mayHavePredecessor;
 
     // Whether this member was the leader at the last periodic check. Used only on the ticker thread.
     private boolean leads;
     private long leadsSinceNanos;
     private CompletableFuture<?> duty = CompletableFuture.completedFuture(true);
+    private CompletableFuture<?> sweeping = duty;
 
     /**
      * Starts the store's background work on a running member.
@@ -66,6 +71,8 @@ public final class RunningStoreMember implements StoreConnection {
                 raft, machine, world.threads().heap(), hosted, world.clock().nanoTime());
         ownWrites = new LocalWriteLimiter(machine.gate());
         ownQuestions = new LocalQueryRouter(raft, machine, world);
+        schemas = new MapSchemaSweeper(world.clock().nanoTime());
+        mayHavePredecessor = FrameworkAccess.get().mayHavePredecessor(raft);
         machine.open(raft.clusterId(), questions);
         ticker.execute(this::tick);
         ticker.repeat(this::tick, TICK_NANOS);
@@ -106,6 +113,7 @@ public final class RunningStoreMember implements StoreConnection {
         leads = raft.isLeader();
         machine.leases().tick(raft.leader().isPresent() ? raft.term() : 0);
         lead();
+        sweep();
         questions.expire();
         machine.feed().sweep(nowNanos);
         ownQuestions.tick(nowNanos);
@@ -117,7 +125,7 @@ public final class RunningStoreMember implements StoreConnection {
             return;
         }
         if (!machine.isReady()) {
-            duty = raft.propose(new Request.Begin(raft.clusterId()), DUTY_TIMEOUT);
+            duty = begin();
             return;
         }
         List<Request.Aging> due = machine.leases().due(world.clock().nanoTime() - leadsSinceNanos);
@@ -127,6 +135,30 @@ public final class RunningStoreMember implements StoreConnection {
         if (due.size() == LeaseExpiryTracker.MAX_BATCH) {
             var unused = duty.thenRun(() -> ticker.execute(this::lead));
         }
+    }
+
+    private void sweep() {
+        if (!leads || !sweeping.isDone() || !machine.isReady()) {
+            return;
+        }
+        List<Op> deletions = schemas.next(machine.state(), world.clock().nanoTime());
+        if (!deletions.isEmpty()) {
+            sweeping = raft.propose(new Request.Write(Op.all(deletions.toArray(Op[]::new))), DUTY_TIMEOUT);
+        }
+        if (deletions.size() == MapSchemaSweeper.MAX_BATCH) {
+            var unused = sweeping.thenRun(() -> ticker.execute(this::sweep));
+        }
+    }
+
+    /** Assigns the store to this cluster. An empty store that may replace another must not reuse its fencing tokens. */
+    private CompletableFuture<StoreResponse> begin() {
+        Request.Begin own = new Request.Begin(raft.clusterId());
+        if (!mayHavePredecessor || !machine.isUnassigned()) {
+            return raft.propose(own, DUTY_TIMEOUT);
+        }
+        // The read waits for the rest of the log, in which the store may have begun already.
+        return raft.read(Consistency.LINEARIZABLE, state -> machine.isUnassigned(), DUTY_TIMEOUT)
+                .thenCompose(isEmpty -> raft.propose(isEmpty ? Request.Begin.PLACEHOLDER : own, DUTY_TIMEOUT));
     }
 
     @Override

@@ -133,10 +133,20 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, S
         if (request instanceof Request.Partial partial) {
             throw refusal(partial);
         }
-        if (request instanceof Request.Begin begin ? clusterId == 0 || begin.clusterId() != clusterId : !isReady()) {
+        if (request instanceof Request.Begin begin ? !mayBegin(begin) : !isReady()) {
             throw StoreErrorMessagePrefix.STARTING.exception();
         }
         gate.admit(request, state);
+    }
+
+    private boolean mayBegin(Request.Begin begin) {
+        return clusterId != 0
+                && (begin.clusterId() == clusterId || (begin.equals(Request.Begin.PLACEHOLDER) && isUnassigned()));
+    }
+
+    /** Returns whether no {@link Request.Begin} has been applied yet. */
+    boolean isUnassigned() {
+        return state.clusterId() == 0;
     }
 
     private static CommandRefusedException refusal(Request.Partial partial) {

@@ -16,6 +16,7 @@ public final class LockAndMapKeyNaming {
     public static final String WAITING = "wait/";
     public static final String HELD = "held/";
     public static final String PROCESSES = "coracle:process:";
+    public static final String MAPS = "map:";
     public static final String MAP_SCHEMAS = "coracle:map-schema:";
     public static final String SHEDLOCK = "shedlock:";
 

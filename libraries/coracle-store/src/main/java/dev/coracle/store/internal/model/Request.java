@@ -53,7 +53,10 @@ public sealed interface Request {
      * Records the cluster's ID in the state. If the state was restored from another cluster, the store's revision jumps
      * ahead, so that no revision number is reused.
      */
-    record Begin(long clusterId) implements Command {}
+    record Begin(long clusterId) implements Command {
+        /** Assigns an empty store to a fictitious cluster, so that every release raises the revision at the next one. */
+        public static final Begin PLACEHOLDER = new Begin(-1);
+    }
 
     /** Changes the store's size limits. */
     record SetLimits(StoreLimits limits) implements Command {}
