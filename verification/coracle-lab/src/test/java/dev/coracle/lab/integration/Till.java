@@ -28,7 +28,7 @@ import java.util.Optional;
  * The application whose effects the releases have stored, so its rules must not change. It has a sum, which each command returns.
  * It also runs on the jars of a release.
  */
-interface Till extends ActiveStateMachine<String, Long> {
+public interface Till extends ActiveStateMachine<String, Long> {
     Topic<Long> SUMS = Topic.of("sums", Codec.int64());
     GroupType<String, Long, Till> TILL = type("till");
     GroupType<String, Long, Till> TENANT = type("tenant");
