@@ -117,7 +117,9 @@ final class RaftLogDatabase implements AutoCloseable {
                 .setAvoidFlushDuringRecovery(false)
                 .setWriteBufferSize(settings.writeBufferBytes())
                 .setMaxWriteBufferNumber(2)
-                .setTableFormatConfig(new BlockBasedTableConfig().setBlockCache(cache))
+                .setTableFormatConfig(new BlockBasedTableConfig()
+                        .setBlockCache(cache)
+                        .setFormatVersion(StateMachineDatabaseOptions.TABLE_FORMAT))
                 // Do not compress: the application's commands may well be incompressible.
                 .setCompressionType(CompressionType.NO_COMPRESSION)
                 .setMaxOpenFiles(MAX_OPEN_FILES)
@@ -341,6 +343,9 @@ final class RaftLogDatabase implements AutoCloseable {
         if (text.contains("/LOCK: ") && !text.contains("open a file for lock")) {
             message = directory + " is in use by another process, or by this one: " + text
                     + ". Stop that one, or give the log a directory of its own";
+        } else if (RocksDbErrorClassifier.isNewerFormat(cause)) {
+            message = directory + " seems to be in the format of a newer RocksDB: " + text
+                    + ". Keep the files, and use the RocksDB that wrote them";
         } else if (RocksDbErrorClassifier.isDamage(cause)) {
             message = damaged(directory, text);
         } else if (RocksDbErrorClassifier.isDiskFull(cause)) {

@@ -4,7 +4,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
 /**
- * Classifies RocksDB's errors by status code. Their messages are not used, since they include OS messages that may be
+ * Classifies RocksDB's errors by status code. The OS messages that they include are not used, since those may be
  * translated.
  */
 final class RocksDbErrorClassifier {
@@ -22,6 +22,10 @@ final class RocksDbErrorClassifier {
 
     static boolean isMisuse(RocksDBException e) {
         return hasCode(e, Status.Code.InvalidArgument) || hasCode(e, Status.Code.NotSupported);
+    }
+
+    static boolean isNewerFormat(RocksDBException e) {
+        return isDamage(e) && String.valueOf(e.getMessage()).contains("unsupported format_version");
     }
 
     static boolean isDamage(RocksDBException e) {

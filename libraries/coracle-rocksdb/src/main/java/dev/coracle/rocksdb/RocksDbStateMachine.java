@@ -105,6 +105,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
      * <ul>
      *   <li>With a prefix extractor, iterators still see all keys, unless their {@code ReadOptions} ask for one prefix.
      *   <li>In-place updates and best-efforts recovery are always disabled, and paranoid checks are always enabled.
+     *   <li>The format version of block-based tables is at most 6, which every supported RocksDB reads.
      *   <li>A custom comparator turns off the default Bloom filter. Combine a custom comparator with a filter or with
      *       blob files only if keys that compare as equal also have equal bytes.
      *   <li>A compaction filter or FIFO compaction (with its TTL) causes a logged warning, because each member then
@@ -373,6 +374,10 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         }
         if (RocksDbErrorClassifier.isDiskFull(e)) {
             return "the disk of " + directory + " is full" + cause + "Free space";
+        }
+        if (RocksDbErrorClassifier.isNewerFormat(e)) {
+            return directory + " seems to be in the format of a newer RocksDB" + cause
+                    + "Keep the files, and use the RocksDB that wrote them";
         }
         if (RocksDbErrorClassifier.isDamage(e)) {
             return directory + " is damaged" + cause + "The checkpoint shares its files: remove this member, and let it"

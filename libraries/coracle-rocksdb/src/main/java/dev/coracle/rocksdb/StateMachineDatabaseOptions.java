@@ -24,6 +24,9 @@ import org.rocksdb.SkipListMemTableConfig;
  * the application sets, because {@code Options} has no getters for them.
  */
 final class StateMachineDatabaseOptions extends Options {
+    /** The newest format of table files that every supported RocksDB reads. */
+    static final int TABLE_FORMAT = 6;
+
     private static final long MIB = 1 << 20;
 
     private final BlockBasedTableConfig tables;
@@ -91,6 +94,10 @@ final class StateMachineDatabaseOptions extends Options {
             // Remove the Bloom filter if there is a custom comparator. The comparator may treat keys with different
             // bytes as equal, and the filter would then wrongly report such a key as absent.
             setTableFormatConfig(tables.setFilterPolicy(null));
+        }
+        if (tableFormatConfig() instanceof BlockBasedTableConfig used && used.formatVersion() > TABLE_FORMAT) {
+            // Otherwise a rollback, or a member with an older RocksDB, could not open the checkpoints.
+            setTableFormatConfig(used.setFormatVersion(TABLE_FORMAT));
         }
     }
 
