@@ -36,6 +36,9 @@ public interface DiskStateMachine<C, R extends @Nullable Object> extends StateMa
      * Opens the state in the given directory, which is either empty or contains the files of a checkpoint. Any
      * in-memory state must be loaded or reset here. If this method throws, the member stops and {@link #close} is not
      * called.
+     *
+     * <p>In an empty directory, this method may create an initial state, which must be the same on all initial members.
+     * It must not change the state of a checkpoint.
      */
     void open(Path directory) throws Exception;
 
@@ -45,7 +48,7 @@ public interface DiskStateMachine<C, R extends @Nullable Object> extends StateMa
      * during this call, and the member syncs the files afterward.
      *
      * <p>File names must be printable ASCII without colons or backslashes, and must not be {@code .coracle-copies}.
-     * Empty directories are not preserved. Anything that this method throws, even an {@link Error}, fails only this
+     * Empty directories are not preserved, and a checkpoint needs at least one file if the working directory has data. Anything that this method throws, even an {@link Error}, fails only this
      * snapshot.
      */
     void checkpoint(Path target) throws Exception;

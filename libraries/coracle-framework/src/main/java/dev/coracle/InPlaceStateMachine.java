@@ -39,7 +39,10 @@ public interface InPlaceStateMachine<C, R extends @Nullable Object> extends Disk
     @Override
     PinnedState snapshot();
 
-    /** Loads a snapshot into this state machine, which has just been opened in an empty directory. */
+    /**
+     * Loads a snapshot into this state machine, which has just been opened in an empty directory. The snapshot replaces
+     * any initial state that {@link #open} has created.
+     */
     @Override
     void restore(InputStream in) throws IOException;
 

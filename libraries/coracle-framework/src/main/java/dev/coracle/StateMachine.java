@@ -60,6 +60,10 @@ public interface StateMachine<C, R extends @Nullable Object> {
      * Replaces the state with a snapshot that {@link PinnedState#writeTo} wrote on this or another member. The stream
      * ends at the end of the snapshot, and need not be closed. If the snapshot is damaged, reading from the stream
      * throws, the restore fails, and the member stops.
+     *
+     * <p>A member that begins without a snapshot first takes one on trial, on the apply thread, and restores it if it is
+     * small. A class with fields must read from the stream, even if it has no state. Otherwise it cannot start a new
+     * cluster or group, and its snapshots fail in an existing one.
      */
     void restore(InputStream in) throws IOException;
 

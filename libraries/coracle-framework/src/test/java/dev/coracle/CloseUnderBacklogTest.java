@@ -3,6 +3,7 @@ package dev.coracle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.testsupport.Await;
+import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -35,7 +36,9 @@ class CloseUnderBacklogTest {
             }
 
             @Override
-            public void restore(InputStream in) {}
+            public void restore(InputStream in) throws IOException {
+                in.readAllBytes();
+            }
         };
         List<CompletableFuture<Long>> results;
         try (var raft = Raft.builder(machine, Codec.int64(), Codec.int64())

@@ -1,5 +1,6 @@
 package dev.coracle;
 
+import java.io.IOException;
 import java.io.InputStream;
 
 /** A state machine without state, which returns each command as its result. */
@@ -15,5 +16,7 @@ final class Echo<T> implements StateMachine<T, T> {
     }
 
     @Override
-    public void restore(InputStream in) {}
+    public void restore(InputStream in) throws IOException {
+        in.readAllBytes();
+    }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Jvm;
+import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -63,7 +64,9 @@ class FatalQueryTest {
         }
 
         @Override
-        public void restore(InputStream in) {}
+        public void restore(InputStream in) throws IOException {
+            in.readAllBytes();
+        }
     }
 
     private RaftClient.Builder<Long, Long> clientOfNewCluster(int size) throws Exception {

@@ -69,7 +69,9 @@ class HarmfulRequestsTest {
         }
 
         @Override
-        public void restore(InputStream in) {}
+        public void restore(InputStream in) throws IOException {
+            in.readAllBytes();
+        }
     }
 
     private void step(String name) {

@@ -153,7 +153,8 @@ class InPlaceStateMachineTest {
             try (var raft = builder(machine).start()) {
                 assertThat(raft.propose(10L, Once.key("order-1")).join()).isEqualTo(10);
             }
-            assertThat(machine.calls).isEqualTo(run == 0 ? List.of("open", "apply") : List.of("open"));
+            assertThat(machine.calls)
+                    .isEqualTo(run == 0 ? List.of("open", "open", "restore", "apply") : List.of("open"));
         }
     }
 
@@ -184,7 +185,7 @@ class InPlaceStateMachineTest {
         addAndClose(new PlainSum(), 10);
         assertThat(restartWith(10)).contains("restore");
         Files.delete(newestIn("snap"));
-        assertThat(restartWith(10)).containsExactly("open", "apply");
+        assertThat(restartWith(10)).containsExactly("open", "open", "restore", "apply");
     }
 
     @Test
@@ -207,7 +208,9 @@ class InPlaceStateMachineTest {
                 new Sum() {
                     @Override
                     public void close() throws IOException {
-                        throw new IOException("no space");
+                        if (sum > 0) {
+                            throw new IOException("no space");
+                        }
                     }
                 },
                 10);
@@ -282,7 +285,8 @@ class InPlaceStateMachineTest {
                 assertThat(host.client("sum", type).propose(10L).join()).isEqualTo(10L * run);
             }
             assertThat(machines.stream().flatMap(machine -> machine.calls.stream()))
-                    .containsExactly("open", "apply");
+                    .containsExactlyElementsOf(
+                            run == 1 ? List.of("open", "open", "restore", "apply") : List.of("open", "apply"));
             if (run == 1) {
                 // The second start would not resume if it read the snapshot.
                 Path replica = machines.get(machines.size() - 1)

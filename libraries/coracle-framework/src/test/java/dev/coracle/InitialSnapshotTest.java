@@ -3,6 +3,7 @@ package dev.coracle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.coracle.codec.Dialect;
 import dev.coracle.effects.ActiveStateMachine;
 import dev.coracle.effects.Effects;
 import dev.coracle.testsupport.Await;
@@ -22,6 +23,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** A member never replays commands into a state that has outlived its process. */
 @Timeout(60)
@@ -55,8 +58,11 @@ class InitialSnapshotTest {
             }
             calls.add("snapshot");
             long sum = value();
+            boolean isTrial = !calls.contains("restore");
             return out -> {
-                mayWrite.join();
+                if (!isTrial) {
+                    mayWrite.join();
+                }
                 new DataOutputStream(out).writeLong(sum);
             };
         }
@@ -112,13 +118,14 @@ class InitialSnapshotTest {
         assertThat(machine.calls).startsWith("restore").doesNotContain("snapshot");
     }
 
-    @Test
-    void aRestartRestoresBeforeItReplays() throws Exception {
+    @ParameterizedTest
+    @EnumSource(names = {"NATIVE", "RAFT_RS"})
+    void aRestartRestoresBeforeItReplays(Dialect dialect) throws Exception {
         Sum machine = new Sum(external);
-        try (var raft = builder("a", machine).start()) {
+        try (var raft = builder("a", machine).dialect(dialect).start()) {
             raft.propose(10L).join();
         }
-        assertThat(machine.calls).containsExactly("snapshot", "apply");
+        assertThat(machine.calls).containsExactly("snapshot", "restore", "snapshot", "apply");
         assertRestartHas(10);
     }
 
@@ -150,15 +157,16 @@ class InitialSnapshotTest {
         try (var raft = builder("a", machine).start()) {
             CompletableFuture<Long> first = raft.propose(10L);
             Await.until("the warning", () -> raft.status().warnings().toString().contains("its first snapshot"));
-            assertThat(machine.calls).containsExactly("snapshot");
+            assertThat(machine.calls).containsExactly("snapshot", "restore", "snapshot");
             machine.mayWrite.complete(true);
             assertThat(first.join()).isEqualTo(10);
         }
     }
 
-    @Test
-    void aJoinerDiscardsItsOwnState() throws Exception {
-        try (var leader = builder("a", new Sum(external)).start()) {
+    @ParameterizedTest
+    @EnumSource(names = {"NATIVE", "RAFT_RS"})
+    void aJoinerDiscardsItsOwnState(Dialect dialect) throws Exception {
+        try (var leader = builder("a", new Sum(external)).dialect(dialect).start()) {
             Sum used = new Sum(new AtomicLong(999));
             try (var joiner = builder("b", used).join(leader.raftAddress()).start()) {
                 leader.propose(10L).join();
@@ -184,10 +192,15 @@ class InitialSnapshotTest {
                 leader.propose(5L).join();
                 assertThat(joiner.read(Sum::value).join()).isEqualTo(15);
             }
-            assertThat(machine.calls).containsExactly("apply", "snapshot", "apply");
+            assertThat(machine.calls).containsExactly("snapshot", "restore", "apply", "snapshot", "apply");
             assertRestartHas(15);
 
-            assertThatThrownBy(() -> builder("c", machine)
+            // An instance without a copy of its initial state cannot be reset for another replay.
+            Sum used = failing(new AtomicLong());
+            try (var other = builder("d", used).start()) {
+                other.propose(1L).join();
+            }
+            assertThatThrownBy(() -> builder("c", used)
                             .learner(true)
                             .join(leader.raftAddress())
                             .start())
@@ -208,13 +221,28 @@ class InitialSnapshotTest {
     }
 
     @Test
+    void aJoinRetriesAFailedSnapshot() throws Exception {
+        external.set(7);
+        Sum machine = failing(external);
+        try (var leader = builder("a", machine).start()) {
+            leader.propose(10L).join();
+            machine.failsSnapshots = false;
+            try (var joiner = builder("b", new Sum(new AtomicLong()))
+                    .join(leader.raftAddress())
+                    .start()) {
+                assertThat(joiner.read(Sum::value).join()).isEqualTo(17);
+            }
+        }
+    }
+
+    @Test
     void anExistingDirectoryIsReplayedAndThenTakesASnapshot() throws Exception {
         writeDirectoryOfEarlierRelease();
         Sum machine = new Sum(external);
         try (var raft = builder("a", machine).start()) {
             assertThat(raft.propose(1L).join()).isEqualTo(16);
         }
-        assertThat(machine.calls).containsExactly("apply", "apply", "snapshot", "apply");
+        assertThat(machine.calls).containsExactly("snapshot", "restore", "apply", "apply", "snapshot", "apply");
         assertRestartHas(16);
     }
 

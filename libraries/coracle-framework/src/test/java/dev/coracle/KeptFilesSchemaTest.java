@@ -82,7 +82,7 @@ class KeptFilesSchemaTest {
         Path first = compile(FIRST, true, false);
         Path swapped = compile(SWAPPED, true, false);
 
-        assertThat(addTen(first)).isEqualTo("10");
+        assertThat(addTen(first)).isEqualTo("10 restored");
         assertThat(addTen(first)).isEqualTo("20");
         assertThat(addTen(swapped)).isEqualTo("30 restored");
         assertThat(addTen(swapped)).isEqualTo("40");
@@ -93,7 +93,7 @@ class KeptFilesSchemaTest {
         Path first = compile(FIRST, false, true);
         Path swapped = compile(SWAPPED, false, true);
 
-        assertThat(addTen(first)).isEqualTo("10");
+        assertThat(addTen(first)).isEqualTo("10 restored");
         assertThat(addTen(first)).isEqualTo("20");
         assertThatThrownBy(() -> addTen(swapped)).hasMessageContaining("Balance.debit moved");
         assertThat(addTen(first)).isEqualTo("30 restored");

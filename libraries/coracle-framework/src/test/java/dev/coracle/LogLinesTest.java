@@ -8,6 +8,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.coracle.effects.Once;
 import dev.coracle.testsupport.Await;
+import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -81,7 +82,9 @@ class LogLinesTest {
             }
 
             @Override
-            public void restore(InputStream in) {}
+            public void restore(InputStream in) throws IOException {
+                in.readAllBytes();
+            }
         };
         Codec<Long> results = Codec.of(
                 result -> {

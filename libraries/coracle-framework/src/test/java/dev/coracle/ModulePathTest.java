@@ -33,10 +33,12 @@ class ModulePathTest {
                 }
 
                 public PinnedState snapshot() {
-                    return out -> {};
+                    return out -> out.write(Codec.int64().encode(value));
                 }
 
-                public void restore(InputStream in) {}
+                public void restore(InputStream in) throws java.io.IOException {
+                    value = Codec.int64().decode(in.readAllBytes());
+                }
 
                 public static void main(String[] args) throws Exception {
                     var builder = Raft.builder(new Main(), Codec.int64(), Codec.int64());

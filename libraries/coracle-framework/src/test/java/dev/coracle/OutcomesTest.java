@@ -58,7 +58,9 @@ class OutcomesTest {
         }
 
         @Override
-        public void restore(InputStream in) {}
+        public void restore(InputStream in) throws IOException {
+            in.readAllBytes();
+        }
     }
 
     @BeforeAll

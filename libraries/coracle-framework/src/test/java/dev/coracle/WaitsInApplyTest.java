@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.coracle.effects.Once;
 import dev.coracle.internal.extension.DecidingStateMachine;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.lang.reflect.Method;
@@ -63,7 +64,9 @@ class WaitsInApplyTest {
         }
 
         @Override
-        public void restore(InputStream in) {}
+        public void restore(InputStream in) throws IOException {
+            in.readAllBytes();
+        }
     }
 
     private interface Request extends Supplier<CompletableFuture<?>> {}

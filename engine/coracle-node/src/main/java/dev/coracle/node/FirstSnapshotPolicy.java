@@ -14,7 +14,7 @@ import dev.coracle.raft.Entry;
  * </ul>
  *
  * <p>Later commands and configuration changes wait until that snapshot is durable. If the snapshot fails, they proceed,
- * and the node retries with exponential backoff.
+ * and the node retries with exponential backoff, and before each further configuration change.
  *
  * <p>All methods are called on the node's event loop and must return quickly.
  */
@@ -27,6 +27,11 @@ public interface FirstSnapshotPolicy {
 
     /** Returns whether the state as of the last applied entry must not be saved. The next entry then does not wait. */
     boolean isPostponed();
+
+    /** Returns whether the snapshot should not be taken until an entry waits for it. The default returns false. */
+    default boolean isDeferred() {
+        return false;
+    }
 
     /**
      * Returns whether the node replays the entries that were committed before its start, and takes the snapshot only

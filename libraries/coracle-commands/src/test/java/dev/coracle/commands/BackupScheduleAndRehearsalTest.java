@@ -58,7 +58,9 @@ class BackupScheduleAndRehearsalTest {
         }
 
         @Override
-        public void restore(InputStream in) {}
+        public void restore(InputStream in) throws IOException {
+            in.readAllBytes();
+        }
     }
 
     /** Returns the exit status, followed by the output. */

@@ -15,6 +15,7 @@ import dev.coracle.effects.Effects;
 import dev.coracle.effects.Topic;
 import dev.coracle.node.StorageException;
 import dev.coracle.testsupport.Await;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -52,7 +53,9 @@ class HostCommandsTest {
         }
 
         @Override
-        public void restore(InputStream in) {}
+        public void restore(InputStream in) throws IOException {
+            in.readAllBytes();
+        }
     }
 
     private String output = "";
@@ -266,7 +269,9 @@ class HostCommandsTest {
         }
 
         @Override
-        public void restore(InputStream in) {}
+        public void restore(InputStream in) throws IOException {
+            in.readAllBytes();
+        }
     }
 
     @Test

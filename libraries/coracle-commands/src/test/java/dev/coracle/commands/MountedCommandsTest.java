@@ -47,7 +47,9 @@ class MountedCommandsTest {
         }
 
         @Override
-        public void restore(InputStream in) {}
+        public void restore(InputStream in) throws IOException {
+            in.readAllBytes();
+        }
     }
 
     private String output = "";

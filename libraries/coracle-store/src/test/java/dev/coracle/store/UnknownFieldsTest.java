@@ -15,6 +15,7 @@ import dev.coracle.internal.access.FrameworkAccess;
 import dev.coracle.store.internal.member.StoreStateMachine;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.wire.Wire;
+import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -54,7 +55,9 @@ class UnknownFieldsTest {
         }
 
         @Override
-        public void restore(InputStream in) {}
+        public void restore(InputStream in) throws IOException {
+            in.readAllBytes();
+        }
     }
 
     private <B extends RaftBuilder<?, ?, ?>> B configure(B builder) {

@@ -95,7 +95,9 @@ class ChangedApplicationTest {
         }
 
         @Override
-        public void restore(InputStream in) {}
+        public void restore(InputStream in) throws IOException {
+            in.readAllBytes();
+        }
     }
 
     private static final class DiskPayer extends Payer implements DiskStateMachine<Long, Long> {

@@ -8,6 +8,7 @@ import dev.coracle.QueryableStateMachine;
 import dev.coracle.RaftClient;
 import dev.coracle.testkit.internal.cluster.MultiGroupCluster;
 import dev.coracle.testkit.internal.world.SimulationEnvironment;
+import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
@@ -44,7 +45,9 @@ class GrownResultTest {
         }
 
         @Override
-        public void restore(InputStream in) {}
+        public void restore(InputStream in) throws IOException {
+            in.readAllBytes();
+        }
     }
 
     @Test

@@ -41,7 +41,9 @@ class HostRestoreCrashTest {
         }
 
         @Override
-        public void restore(InputStream in) {}
+        public void restore(InputStream in) throws IOException {
+            in.readAllBytes();
+        }
     }
 
     @Test

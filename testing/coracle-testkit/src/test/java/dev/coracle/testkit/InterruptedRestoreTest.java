@@ -17,6 +17,7 @@ import dev.coracle.wal.WalLogStore;
 import dev.coracle.wal.WalOptions;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -54,7 +55,9 @@ class InterruptedRestoreTest {
         }
 
         @Override
-        public void restore(InputStream in) {}
+        public void restore(InputStream in) throws IOException {
+            in.readAllBytes();
+        }
     }
 
     @BeforeAll

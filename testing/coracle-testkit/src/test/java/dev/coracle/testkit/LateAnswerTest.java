@@ -7,6 +7,7 @@ import dev.coracle.CommandRefusedException;
 import dev.coracle.QueryableStateMachine;
 import dev.coracle.RaftClient;
 import dev.coracle.RaftException;
+import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -51,7 +52,9 @@ class LateAnswerTest {
         }
 
         @Override
-        public void restore(InputStream in) {}
+        public void restore(InputStream in) throws IOException {
+            in.readAllBytes();
+        }
     }
 
     @BeforeEach

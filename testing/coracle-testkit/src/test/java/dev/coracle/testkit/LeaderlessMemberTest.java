@@ -12,6 +12,7 @@ import dev.coracle.Consistency;
 import dev.coracle.Raft;
 import dev.coracle.RaftException;
 import dev.coracle.StateMachine;
+import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
@@ -31,7 +32,9 @@ class LeaderlessMemberTest {
         }
 
         @Override
-        public void restore(InputStream in) {}
+        public void restore(InputStream in) throws IOException {
+            in.readAllBytes();
+        }
     }
 
     @Test

@@ -19,6 +19,7 @@ import dev.coracle.sim.SimDisk;
 import dev.coracle.testkit.internal.base.MemberFilePaths;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.HashSet;
@@ -55,7 +56,9 @@ class UpgradeTest {
         }
 
         @Override
-        public void restore(InputStream in) {}
+        public void restore(InputStream in) throws IOException {
+            in.readAllBytes();
+        }
     }
 
     /** The version of the next member that starts. */

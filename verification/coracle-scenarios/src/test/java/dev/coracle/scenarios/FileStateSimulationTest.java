@@ -42,6 +42,14 @@ class FileStateSimulationTest {
     }
 
     @Test
+    void everyMemberGetsTheInitialStateOnDisk() {
+        LongStream.rangeClosed(1, 8L * FACTOR)
+                .forEach(seed -> assertThatCode(() -> InitialCheckpointScenario.run(seed))
+                        .as("seed %d", seed)
+                        .doesNotThrowAnyException());
+    }
+
+    @Test
     void membersAgreeUnderAllFaults() {
         LongStream.rangeClosed(1, 4L * FACTOR).forEach(Simulation.of(() -> new FileSum.Additions(FileSum::new))::run);
     }

@@ -45,12 +45,13 @@ final class InitialStateMachineSnapshot {
 
         @Override
         public void write(byte[] bytes, int offset, int length) throws IOException {
-            out.write(bytes, offset, length);
+            // Copy first, so that a state machine which ignores a failed write leaves no incomplete copy.
             if (copy != null && length <= MAX_BYTES - copy.size()) {
                 copy.write(bytes, offset, length);
             } else {
                 copy = null;
             }
+            out.write(bytes, offset, length);
         }
     }
 

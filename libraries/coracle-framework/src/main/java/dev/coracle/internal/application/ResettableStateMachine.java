@@ -4,7 +4,6 @@ import dev.coracle.DiskStateMachine;
 import dev.coracle.EntryInfo;
 import dev.coracle.StartException;
 import dev.coracle.StateMachine;
-import dev.coracle.internal.base.FrameworkLogging;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -16,8 +15,6 @@ import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Wraps a state machine for use by one member. Delegates all calls, and keeps a snapshot of the initial
@@ -32,8 +29,6 @@ public final class ResettableStateMachine<C, R extends @Nullable Object> impleme
             super("state machine: a member has used it before, and the leader has no snapshot: create a new instance");
         }
     }
-
-    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     private final StateMachine<C, R> machine;
     private final StateMachine<C, R> delegate;
@@ -57,9 +52,6 @@ public final class ResettableStateMachine<C, R extends @Nullable Object> impleme
     /** Whether the state machine still has the state that an earlier member left in it. */
     private boolean stale;
 
-    /** Whether the node takes a snapshot of the initial state. If not, this wrapper takes one for itself. */
-    private boolean nodeTakesSnapshot;
-
     private Consumer<byte[]> initialStateReceiver = state -> {};
 
     /**
@@ -78,12 +70,11 @@ public final class ResettableStateMachine<C, R extends @Nullable Object> impleme
      * Reserves the state machine instance for this member, so that no other member can use it at the same time. Called
      * before the state machine's thread starts. See {@link InitialStateMachineSnapshot#begin}.
      */
-    public void begin(boolean hasSnapshot, boolean usesInitialSnapshot, boolean isFounder) throws StartException {
-        nodeTakesSnapshot = usesInitialSnapshot;
+    public void begin(boolean hasSnapshot, boolean expectsSnapshot) throws StartException {
         if (onDisk) {
             initial.beginAlone();
         } else {
-            stale = !initial.begin(machine, hasSnapshot, usesInitialSnapshot && !isFounder);
+            stale = !initial.begin(machine, hasSnapshot, expectsSnapshot);
         }
     }
 
@@ -168,9 +159,6 @@ public final class ResettableStateMachine<C, R extends @Nullable Object> impleme
             requireReset();
             changed = true;
             addCaller();
-            if (!nodeTakesSnapshot && initial.needsCopy()) {
-                copyInitialState();
-            }
             initial.beforeChange();
         }
     }
@@ -178,17 +166,6 @@ public final class ResettableStateMachine<C, R extends @Nullable Object> impleme
     private void requireReset() {
         if (stale) {
             throw new NotResetException();
-        }
-    }
-
-    private void copyInitialState() {
-        try (PinnedState pinned = machine.snapshot()) {
-            initial.writeAndCopy(pinned, OutputStream.nullOutputStream());
-        } catch (Exception | Error e) {
-            // The application did not ask for this snapshot, and most applications never reuse a state machine.
-            LOG.debug("state machine: its initial state could not be saved", e);
-        } finally {
-            Thread.interrupted();
         }
     }
 }

@@ -93,6 +93,10 @@ final class DiskSnapshotInProgress implements StateMachineSnapshotter.PinnedFile
             if (!tree.disk().exists(tree.root())) {
                 throw new IOException("checkpoint(target) must create the directory " + tree.root());
             }
+            if (tree.files().isEmpty() && working.sizeBytes() > 0) {
+                throw new IOException("checkpoint(target) has saved none of the files in " + working.path()
+                        + ". If they hold no state, write an empty file");
+            }
             Set<String> copies = separateCopies(tree, machine);
             taken = new Taken(tree, tree.files(), copies);
         } catch (Throwable e) {

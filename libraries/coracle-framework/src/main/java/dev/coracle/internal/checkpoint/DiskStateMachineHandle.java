@@ -39,7 +39,7 @@ final class DiskStateMachineHandle {
         try {
             close();
         } catch (Exception e) {
-            throw failure("the state machine cannot be closed for a leader's snapshot", e, "Restart the member");
+            throw failure("the state machine cannot be closed for a restore", e, "Restart the member");
         }
         try {
             change.run();

@@ -2,6 +2,7 @@ package dev.coracle.internal.checkpoint;
 
 import dev.coracle.DiskStateMachine;
 import dev.coracle.StateMachine;
+import dev.coracle.internal.application.SmallSnapshots;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.MemberLogger;
@@ -42,6 +43,12 @@ public final class DiskStateMachineLifecycle implements StateMachineSnapshotter 
     private final DiskStateMachineHandle handle;
 
     private volatile long fileBytes;
+
+    /** Whether a snapshot in the format of on-heap state machines was restored or captured. */
+    private boolean usesStreams;
+
+    private boolean foundsOnHost;
+    private volatile boolean foundedEmpty;
 
     /** Whether a new checkpoint is being taken in order to replace an oversized one and free disk space. */
     private volatile boolean shrinking;
@@ -134,12 +141,27 @@ public final class DiskStateMachineLifecycle implements StateMachineSnapshotter 
     public void beginEmpty() throws StorageException {
         prepare(() -> {});
         open();
+        foundedEmpty = foundsOnHost && !usesStreams && hasEmptyDigest();
+    }
+
+    private boolean hasEmptyDigest() {
+        try (StateMachine.PinnedState digest = machine.digest().orElse(null)) {
+            return digest != null && SmallSnapshots.write(digest, 0) != null;
+        } catch (Exception | Error e) {
+            return false;
+        }
+    }
+
+    @Override
+    public boolean wasFoundedEmpty() {
+        return foundedEmpty;
     }
 
     @Override
     public void restore(long index, boolean checkpoint, InputStream data) throws IOException {
         fileBytes = 0;
         shrunk = false;
+        usesStreams = !checkpoint;
         try {
             if (checkpoint) {
                 restoreFiles(index, CheckpointFileList.read(data), new PushbackInputStream(data));
@@ -195,6 +217,17 @@ public final class DiskStateMachineLifecycle implements StateMachineSnapshotter 
     }
 
     @Override
+    public void onFoundingOnHost() {
+        foundsOnHost = true;
+    }
+
+    @Override
+    public boolean awaitsMembers(CompatibilityVersion required) {
+        return !required.covers(CompatibilityVersion.CHECKPOINTS)
+                && !member.others().isMajorityKnown();
+    }
+
+    @Override
     public boolean mayPin(CompatibilityVersion required) {
         return required.covers(CompatibilityVersion.CHECKPOINTS)
                 || !member.others().awaitsMajority();
@@ -202,9 +235,10 @@ public final class DiskStateMachineLifecycle implements StateMachineSnapshotter 
 
     @Override
     public StateMachine.PinnedState pin(long index, CompatibilityVersion required) {
-        if (!required.covers(CompatibilityVersion.CHECKPOINTS)) {
+        if (!required.covers(CompatibilityVersion.CHECKPOINTS) && mayComeFromHeap()) {
             Optional<StateMachine.PinnedState> old = forHeap();
             if (old.isPresent()) {
+                usesStreams = true;
                 return old.get();
             }
             // Delay the first checkpoint until a majority of the voters has reported whether their state machines are
@@ -220,6 +254,13 @@ public final class DiskStateMachineLifecycle implements StateMachineSnapshotter 
                 new DiskSnapshotInProgress(checkpoints, index, working, member.stop(), this::onPublished);
         checkpoint.take(machine);
         return checkpoint;
+    }
+
+    /** Tells a cluster that is moving from the heap from one that began on disk, but has a member that is down. */
+    private boolean mayComeFromHeap() {
+        return usesStreams
+                || member.others().anyOnHeap().isPresent()
+                || (fileBytes == 0 && !member.others().isMajorityKnown());
     }
 
     /**

@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
  * If a crash prevents that snapshot, the file shows that the commands in the log have not been applied yet. Older
  * versions neither create nor read it.
  *
- * <p>The file is empty until that snapshot is written. It then gets a copy of a small initial state, which resets the
- * state machine if all snapshots are lost while the log is still complete. The copy consists of a version byte, the
+ * <p>The file is empty until it gets a copy of a small initial state. That copy resets the state machine of a member
+ * that has no snapshot, but still has its whole log. The copy consists of a version byte, the
  * state, and a CRC-32C of both.
  */
 public record InitialSnapshotMarkerFile(Disk disk, Path directory) {
@@ -50,7 +50,7 @@ public record InitialSnapshotMarkerFile(Disk disk, Path directory) {
         }
     }
 
-    /** Stores the copy. It needs no sync, because the snapshot itself is durable. */
+    /** Stores the copy durably, because a crash may interrupt the trial restore that follows. */
     public void writeState(byte[] state) {
         ByteBuffer bytes = ByteBuffer.allocate(1 + state.length + Integer.BYTES)
                 .put(VERSION)
@@ -58,6 +58,7 @@ public record InitialSnapshotMarkerFile(Disk disk, Path directory) {
         bytes.putInt(Checksums.of(bytes, 0, bytes.position()));
         try (DiskFile file = disk.open(directory.resolve(NAME), Disk.Mode.CREATE_OR_TRUNCATE)) {
             file.write(bytes.flip(), 0);
+            file.sync();
         } catch (IOException e) {
             warn(e);
         }

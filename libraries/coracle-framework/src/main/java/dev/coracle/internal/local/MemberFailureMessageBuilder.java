@@ -5,6 +5,7 @@ import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.settings.LogEntryToSkip;
 import dev.coracle.internal.state.EffectStateHandler;
 import dev.coracle.internal.state.RunningCommandTracker;
+import dev.coracle.internal.state.SnapshotStubGuard;
 import dev.coracle.internal.state.StateDivergedException;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Check;
@@ -36,6 +37,7 @@ public final class MemberFailureMessageBuilder {
     static String of(Throwable cause) {
         if (cause instanceof StorageException
                 || cause instanceof StateDivergedException
+                || cause instanceof SnapshotStubGuard.StubException
                 || cause instanceof EffectStateHandler.MismatchException) {
             return String.valueOf(cause.getMessage());
         }

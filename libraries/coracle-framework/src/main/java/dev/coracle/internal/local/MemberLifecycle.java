@@ -2,6 +2,7 @@ package dev.coracle.internal.local;
 
 import dev.coracle.StopReason;
 import dev.coracle.internal.state.EffectStateHandler;
+import dev.coracle.internal.state.SnapshotStubGuard;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -51,7 +52,7 @@ public final class MemberLifecycle {
 
     /**
      * Returns whether the member has stopped with a failure that corrupt files could have caused. Returns false if the
-     * member was closed normally, if a command threw an exception, or if the application produced different effects
+     * member was closed normally, if a command threw an exception, if the state machine is a stub, or if the application produced different effects
      * than the log records.
      */
     public boolean suspectsFiles() {
@@ -59,6 +60,7 @@ public final class MemberLifecycle {
         return reason != null
                 && reason.kind() == StopReason.Kind.FAILED
                 && !reason.equals(commandFailure)
+                && !(reason.cause() instanceof SnapshotStubGuard.StubException)
                 && !contradictsLog();
     }
 

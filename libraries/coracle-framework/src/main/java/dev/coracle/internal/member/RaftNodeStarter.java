@@ -10,6 +10,7 @@ import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.EffectStateHandler;
 import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.internal.state.SnapshotStubGuard;
 import dev.coracle.internal.world.BlockingWaitUtils;
 import dev.coracle.internal.world.World;
 import dev.coracle.node.Failure;
@@ -172,6 +173,9 @@ public final class RaftNodeStarter {
         }
         if (reason.cause() instanceof EffectStateHandler.MismatchException mismatch) {
             throw new StartException(StartException.Kind.CONTRADICTION, reason.text(), mismatch);
+        }
+        if (reason.cause() instanceof SnapshotStubGuard.StubException stub) {
+            throw new StartException(StartException.Kind.REFUSED, reason.text(), stub.getCause());
         }
         if (reason.cause() instanceof StorageException storage) {
             throw storage;

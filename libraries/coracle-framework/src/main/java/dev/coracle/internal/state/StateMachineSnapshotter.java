@@ -72,6 +72,19 @@ public interface StateMachineSnapshotter {
     /** Initializes an empty state. Called at startup if there is no snapshot to restore. */
     default void beginEmpty() throws StorageException {}
 
+    /** Notes that a replica on a host is founding its group. Called before the state machine's thread starts. */
+    default void onFoundingOnHost() {}
+
+    /** Returns whether the format of a snapshot depends on members that have not responded yet. Thread-safe. */
+    default boolean awaitsMembers(CompatibilityVersion required) {
+        return false;
+    }
+
+    /** Returns whether this replica on a host has founded its group with a state that is known to be empty. Thread-safe. */
+    default boolean wasFoundedEmpty() {
+        return false;
+    }
+
     /** Returns whether {@link #pin} may be called now. If not, the snapshot is postponed. Thread-safe. */
     default boolean mayPin(CompatibilityVersion required) {
         return true;

@@ -38,6 +38,7 @@ import dev.coracle.internal.world.World;
 import dev.coracle.node.StorageObserver;
 import dev.coracle.raft.Bytes;
 import dev.coracle.testsupport.Await;
+import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -94,7 +95,9 @@ class ApplicationCodeInvokerTest {
         }
 
         @Override
-        public void restore(InputStream in) {}
+        public void restore(InputStream in) throws IOException {
+            in.readAllBytes();
+        }
     }
 
     private static String pass(String step, String text) {

@@ -46,7 +46,9 @@ class FileJournal implements DiskStateMachine<String, Long> {
     @Override
     public void checkpoint(Path target) throws IOException {
         Files.createDirectories(directory.resolve("segments"));
-        Files.write(directory.resolve("segments/" + segments++), lines.subList(flushed, lines.size()));
+        if (!lines.isEmpty()) {
+            Files.write(directory.resolve("segments/" + segments++), lines.subList(flushed, lines.size()));
+        }
         flushed = lines.size();
         Files.createDirectories(target.resolve("segments"));
         for (int i = 0; i < segments; i++) {

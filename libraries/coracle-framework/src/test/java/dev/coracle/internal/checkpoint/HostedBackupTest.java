@@ -14,6 +14,7 @@ import dev.coracle.node.StorageException;
 import dev.coracle.testsupport.Ports;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -42,7 +43,9 @@ class HostedBackupTest {
         }
 
         @Override
-        public void restore(InputStream in) {}
+        public void restore(InputStream in) throws IOException {
+            in.readAllBytes();
+        }
     }
 
     private static RaftHost start(Path directory) throws StartException, StorageException {

@@ -128,7 +128,8 @@ class RaftifyMemberTest {
         one.propose("b");
         Raft<String, Long, Journal> two = join("a", one);
         same(two, one, "a", "b");
-        assertThat(two.status().firstIndex()).isEqualTo(1);
+        // It has taken its own snapshot after its first command, and has dropped only the first entry.
+        assertThat(two.status().firstIndex()).isEqualTo(2);
     }
 
     @Test
@@ -280,7 +281,7 @@ class RaftifyMemberTest {
         assertThat(three.propose("c").join()).isEqualTo(3);
         same(three, two, "a", "b", "c");
         assertThat(three.status().configuration().voters()).containsExactly(2L, 3L);
-        assertThat(three.status().firstIndex()).isEqualTo(1);
+        assertThat(three.status().firstIndex()).isEqualTo(2);
     }
 
     @Test

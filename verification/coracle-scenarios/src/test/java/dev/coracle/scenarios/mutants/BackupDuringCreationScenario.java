@@ -8,6 +8,7 @@ import dev.coracle.effects.ActiveStateMachine;
 import dev.coracle.effects.Effects;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -45,7 +46,9 @@ public final class BackupDuringCreationScenario {
         }
 
         @Override
-        public void restore(InputStream in) {}
+        public void restore(InputStream in) throws IOException {
+            in.readAllBytes();
+        }
     }
 
     private BackupDuringCreationScenario() {}

@@ -3,7 +3,7 @@ package dev.coracle.scenarios.mutants;
 import dev.coracle.testsupport.mutants.Mutant;
 import java.util.List;
 
-/** The bugs that make a member replay commands into files that already contain them. */
+/** The bugs that make a member replay commands into another state than the initial one. */
 final class FileStateBugs {
     private static final String RULE = "STATE_MACHINE_SAFETY";
 
@@ -12,8 +12,14 @@ final class FileStateBugs {
                     "a member takes no initial snapshot",
                     RULE,
                     "internal/member/RaftNodeRunner.java",
-                    "return !settings.isOnDisk() &&",
+                    "return !settings.isHost() &&",
                     "return settings.isOnDisk() &&"),
+            new Mutant(
+                    "a state on disk takes no initial checkpoint",
+                    RULE,
+                    "internal/member/RaftNodeRunner.java",
+                    "!(settings.isOnDisk() && settings.deciding() != null)",
+                    "!settings.isOnDisk()"),
             new Mutant(
                     "the first command does not wait for the initial snapshot",
                     RULE,

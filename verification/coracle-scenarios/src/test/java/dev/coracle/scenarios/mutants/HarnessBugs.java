@@ -433,8 +433,8 @@ final class HarnessBugs {
                     "a snapshot that throws stops the member",
                     HARM,
                     "internal/state/ReplicatedState.java",
-                    "guard.pin(() -> snapshots.pin(metadata.index(), required()))",
-                    "snapshots.pin(metadata.index(), required())"),
+                    "guard.pin(() -> RecordCodecScope.call(records, () -> stubs.pin(metadata.index(), required())))",
+                    "stubs.pin(metadata.index(), required())"),
             new Mutant(
                     "callers of another kind are admitted",
                     WHO,

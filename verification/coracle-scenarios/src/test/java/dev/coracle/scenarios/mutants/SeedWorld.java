@@ -4,6 +4,7 @@ import dev.coracle.scenarios.CleanRestartScenario;
 import dev.coracle.scenarios.ConsistencySimulation;
 import dev.coracle.scenarios.DeletedRecipientScenario;
 import dev.coracle.scenarios.FirstStartScenario;
+import dev.coracle.scenarios.InitialCheckpointScenario;
 import dev.coracle.scenarios.LeadershipSimulation;
 import dev.coracle.scenarios.LevelRaiseScenario;
 import dev.coracle.scenarios.LostMemberSimulation;
@@ -52,6 +53,7 @@ public final class SeedWorld {
             }
             if (kind.equals("files")) {
                 FirstStartScenario.run(seed);
+                InitialCheckpointScenario.run(seed);
                 return "";
             }
             Simulation<?, ?, ?> simulation = switch (kind) {

@@ -35,8 +35,11 @@ public final class FirstSnapshotBarrier {
 
     private boolean holding;
 
-    /** Whether a snapshot has failed while entries were waiting for it. No entry waits after that. */
-    private boolean lifted;
+    /** The index of the entry that waits, while {@link #holding} is true. */
+    private long heldIndex;
+
+    /** The index of the last entry that waited for a snapshot which failed, or 0. No command waits after that. */
+    private long liftedIndex;
 
     private long retryAtTick;
     private long backoffTicks;
@@ -50,14 +53,16 @@ public final class FirstSnapshotBarrier {
         policy = settings.firstSnapshot;
         replayedIndex =
                 policy != null && policy.replaysFirst() ? log.recoveredState().commit() : 0;
-        dueIndex = policy != null && policy.isFounder() ? Math.max(replayedIndex, settings.bootstrap.size()) : UNKNOWN;
+        dueIndex = policy != null && policy.isFounder()
+                ? Math.max(replayedIndex, Math.max(1, settings.bootstrap.size()))
+                : UNKNOWN;
         backoffTicks = settings.electionTicks;
     }
 
     /** Returns how many of the next committed entries may be applied now. The caller must queue that many. */
     public int admit(List<Entry> entries) {
         holding = false;
-        if (policy == null || lifted || log.snapshotMetadata().index() > 0) {
+        if (policy == null || log.snapshotMetadata().index() > 0) {
             return entries.size();
         }
         for (int i = 0; i < entries.size(); i++) {
@@ -68,7 +73,8 @@ public final class FirstSnapshotBarrier {
                 dueIndex = Math.max(replayedIndex, entry.index());
             }
             // A configuration change waits too, so that a member which it adds is sent a snapshot instead of the log.
-            if ((isCommand || isChange) && entry.index() > dueIndex) {
+            if ((isChange || (isCommand && liftedIndex == 0)) && entry.index() > Math.max(dueIndex, liftedIndex)) {
+                heldIndex = entry.index();
                 holding = activity.appliedIndex() < entry.index() - 1 || !policy.isPostponed();
                 if (holding) {
                     return i;
@@ -86,8 +92,8 @@ public final class FirstSnapshotBarrier {
     /** Returns whether a node that has no snapshot should begin one now. */
     boolean isDue() {
         return policy != null
-                && activity.appliedIndex() >= Math.max(1, dueIndex)
-                && (holding || ticks.now() >= retryAtTick)
+                && activity.appliedIndex() >= dueIndex
+                && (holding || (ticks.now() >= retryAtTick && !policy.isDeferred()))
                 && !policy.isPostponed();
     }
 
@@ -95,7 +101,7 @@ public final class FirstSnapshotBarrier {
         retryAtTick = ticks.now() + backoffTicks;
         backoffTicks += Math.min(backoffTicks, Integer.MAX_VALUE);
         if (holding) {
-            lifted = true;
+            liftedIndex = heldIndex;
             LOGGER.warn(
                     "{}node {} applies commands although its first snapshot has failed. Until a snapshot succeeds, a"
                             + " restart replays the whole log, so first reset any state that is kept outside the heap",
