@@ -176,6 +176,10 @@ class HostOutageTest {
         run(2, "recover-group");
         assertThat(run(1, "recover-group", "--all", "--yes"))
                 .contains("recovered " + pairs.size() + " of", single + ": ", "--empty");
+        assertThat(run(2, "recover-group", single, "--small-revisions", "--yes"))
+                .contains("needs --empty");
+        assertThat(run(1, "recover-group", single, "--empty", "--small-revisions", "--yes"))
+                .contains("not the data of a store");
         run(0, "recover-group", single, "--empty", "--yes");
 
         pairs.forEach(name -> assertThat(first.client(name, PAIR)
