@@ -2,48 +2,32 @@ package dev.coracle.examples.sqlite;
 
 import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
+import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.Set;
 import java.util.stream.Stream;
-import org.sqlite.SQLiteConnection;
-import org.sqlite.SQLiteUpdateListener;
-import org.sqlite.core.DB;
+import org.jspecify.annotations.Nullable;
 
-/** The requests and results of the replicated database, and the rules for the SQL in them. */
+/** The requests and results of the replicated database. */
 public final class Sql {
     /** A command or a query. */
     public sealed interface Request {}
 
-    /** A command, whose statements run in one transaction. */
-    public record Transaction(List<Statement> statements) implements Request {
-        /** Runs the statements without committing them, and returns the number of changed rows. */
-        public long execute(Connection connection) throws SQLException {
-            DB database = connection.unwrap(SQLiteConnection.class).getDatabase();
-            AtomicBoolean usedLastRowId = new AtomicBoolean();
-            SQLiteUpdateListener listener =
-                    (type, schema, table, rowId) -> usedLastRowId.compareAndSet(false, rowId == Long.MAX_VALUE);
-            long before = database.total_changes();
-            database.addUpdateListener(listener);
-            try {
-                for (Statement statement : statements) {
-                    try (PreparedStatement prepared = statement.prepare(connection)) {
-                        prepared.execute();
-                    }
-                    if (usedLastRowId.get()) {
-                        throw new SQLException("the largest row ID makes later ones random", null, SQLITE_ERROR);
-                    }
-                }
-            } finally {
-                database.removeUpdateListener(listener);
-            }
-            // The driver reads only 32 bits of the counter.
-            return (int) (database.total_changes() - before);
+    /**
+     * A command, whose statements run in one transaction. Create it with {@link #transaction} or {@link #migration}.
+     *
+     * @param strict whether schema changes are checked while they are applied, which version 0 cannot do
+     * @param migration whether a strict command runs with foreign keys off, and checks them before the commit
+     */
+    public record Transaction(List<Statement> statements, boolean strict, boolean migration) implements Request {
+        /** Creates a command in the format of version 0. */
+        public Transaction(List<Statement> statements) {
+            this(statements, false, false);
         }
     }
 
@@ -58,7 +42,7 @@ public final class Sql {
             PreparedStatement prepared = connection.prepareStatement(text);
             if (prepared.getParameterMetaData().getParameterCount() != values.size()) {
                 prepared.close();
-                throw new SQLException("a statement needs one value for each parameter", null, SQLITE_ERROR);
+                throw SqliteWriter.refusal("a statement needs one value for each parameter");
             }
             for (int i = 0; i < values.size(); i++) {
                 prepared.setObject(i + 1, values.get(i).value());
@@ -70,20 +54,38 @@ public final class Sql {
     /** A parameter's value. It keeps its type, because SQLite regards every number as less than any text. */
     public sealed interface Value {
         /** Returns the object to bind. */
+        @Nullable
         Object value();
 
-        /** A value of type {@code TEXT}. */
-        record Text(String value) implements Value {}
+        /** A value of type {@code TEXT}, or {@code NULL}. */
+        record Text(@Nullable String value) implements Value {}
 
         /** A value of type {@code INTEGER}. */
         record Whole(Long value) implements Value {}
 
         /** A value of type {@code REAL}. */
         record Real(Double value) implements Value {}
+
+        /** A value of type {@code BLOB}. */
+        @SuppressWarnings("ArrayRecordComponent") // Values are never compared.
+        record Blob(byte[] value) implements Value {}
     }
 
-    /** The number of rows that a command has changed, or the rows of a query. SQL's {@code NULL} is an empty value. */
-    public record Result(long changed, List<List<Optional<String>>> rows) {}
+    /**
+     * The number of rows that a command has changed, or the rows of a query.
+     *
+     * @param rows the values as text. SQL's {@code NULL} is empty, and a BLOB is hexadecimal, as from {@code hex()}
+     * @param blobs the positions of the BLOBs, counted row by row from 0
+     */
+    public record Result(long changed, List<List<Optional<String>>> rows, Set<Integer> blobs) {
+        /** Returns the bytes of a BLOB, or the UTF-8 text of another value. Rows and columns are counted from 0. */
+        public Optional<byte[]> bytes(int row, int column) {
+            Optional<String> value = rows.get(row).get(column);
+            return blobs.contains(row * rows.get(row).size() + column)
+                    ? value.map(HexFormat.of()::parseHex)
+                    : value.map(text -> text.getBytes(StandardCharsets.UTF_8));
+        }
+    }
 
     /** The codec of commands and queries. */
     public static final Codec<Request> REQUESTS = Codec.records(Request.class);
@@ -91,30 +93,23 @@ public final class Sql {
     /** The codec of results. */
     public static final Codec<Result> RESULTS = Codec.records(Result.class);
 
-    private static final int SQLITE_ERROR = 1;
-    private static final Pattern WRITE = Pattern.compile("(?i)\\s*(insert|update|delete|replace|create|drop|alter)\\b");
-    private static final Pattern READ = Pattern.compile("(?i)\\s*(select|with)\\b");
-
-    /**
-     * Matches SQL that depends on the member, ends the transaction, or can fail with the error of a broken disk, and the
-     * syntax that could hide such SQL.
-     */
-    private static final Pattern FORBIDDEN = Pattern.compile("(?i);|--|/\\*|\\x00"
-            + "|\\b(current_(date|time|timestamp)|temp|temporary|rollback|dbstat|(pragma|sqlite)_\\w+)\\b"
-            + "|\\b(autoincrement|virtual\\W+table)\\b"
-            + "|\\b(random|randomblob|date|time|datetime|julianday|unixepoch|strftime|timediff"
-            + "|changes|total_changes|last_insert_rowid|fts3_tokenizer|fts5_source_id)[^\\w(),]*\\(");
+    /** The {@code applicationVersion} of a member. Version 0 has no migrations, triggers or time functions. */
+    public static final int VERSION = 1;
 
     private Sql() {}
 
-    /** Returns a statement with a {@code String}, {@code int}, {@code long} or {@code double} for each {@code ?}. */
-    public static Statement of(String text, Object... values) {
-        return new Statement(text, Stream.of(values).map(Sql::valueOf).toList());
+    /**
+     * Returns a statement with a {@code String}, {@code int}, {@code long}, {@code double}, {@code byte[]} or
+     * {@code null} for each {@code ?}.
+     */
+    public static Statement of(String text, @Nullable Object @Nullable ... values) {
+        @Nullable Object[] all = values == null ? new Object[1] : values; // Java passes a single null as the array.
+        return new Statement(text, Stream.of(all).map(Sql::valueOf).toList());
     }
 
-    private static Value valueOf(Object value) {
-        if (value instanceof String text) {
-            return new Value.Text(text);
+    private static Value valueOf(@Nullable Object value) {
+        if (value == null || value instanceof String) {
+            return new Value.Text((String) value);
         }
         if (value instanceof Integer || value instanceof Long) {
             return new Value.Whole(((Number) value).longValue());
@@ -122,36 +117,46 @@ public final class Sql {
         if (value instanceof Double real) {
             return new Value.Real(real);
         }
-        throw new IllegalArgumentException("a value must be a String, an int, a long or a double: " + value);
+        if (value instanceof byte[] bytes) {
+            return new Value.Blob(bytes.clone());
+        }
+        throw new IllegalArgumentException("a value must be a String, int, long, double, byte[] or null: " + value);
     }
 
-    /** Returns a command that runs all the statements or none. */
+    /** Returns a command that runs all the statements or none. If one drops a table, it is a {@link #migration}. */
     public static Transaction transaction(Statement... statements) {
-        return new Transaction(List.of(statements));
+        boolean strict = false;
+        boolean migration = false;
+        for (Statement statement : statements) {
+            for (SqlTokens sql : SqlTokens.split(statement.text())) {
+                strict |= SqlRules.needsStrict(sql) || SqlRules.isNew(statement);
+                migration |= sql.has(SqlRules.DROP_TABLE);
+            }
+        }
+        return new Transaction(List.of(statements), strict, migration);
     }
 
-    /** Refuses a command that could have different results on different members. */
+    /**
+     * Returns a command that runs a script, such as the output of {@code sqlite3 .dump}, in one transaction. Foreign
+     * keys are off, so nothing cascades. The command is refused if it leaves a foreign key violated.
+     */
+    public static Transaction migration(String script) {
+        return new Transaction(SqlRules.statementsOfScript(script), true, true);
+    }
+
+    /** Refuses a command that could have different results on different members, or could stop them. */
     public static void checkCommand(Request request) {
         if (!(request instanceof Transaction transaction)) {
-            throw new CommandRefusedException("a command must be a transaction");
+            throw new CommandRefusedException("a command must be a transaction. Use Sql.transaction or Sql.migration");
         }
-        for (Statement statement : transaction.statements()) {
-            if (!WRITE.matcher(statement.text()).lookingAt()) {
-                throw new CommandRefusedException("a command may only change rows and tables");
-            }
-            Matcher forbidden = FORBIDDEN.matcher(statement.text());
-            if (forbidden.find()) {
-                throw new CommandRefusedException(
-                        "a command must not contain \"" + forbidden.group() + "\". Pass values as parameters");
-            }
-        }
+        transaction.statements().forEach(statement -> SqlRules.checkCommand(statement, transaction));
     }
 
-    /** Returns a query, or refuses a request that is no {@code SELECT}. */
-    public static Statement checkQuery(Request request) {
-        if (request instanceof Statement query && READ.matcher(query.text()).lookingAt()) {
-            return query;
+    /** Returns the application version that a command needs. */
+    public static int commandVersion(Request request) {
+        if (!(request instanceof Transaction command)) {
+            return 0;
         }
-        throw new CommandRefusedException("a query must be a SELECT");
+        return command.strict() || command.statements().stream().anyMatch(SqlRules::isNew) ? 1 : 0;
     }
 }

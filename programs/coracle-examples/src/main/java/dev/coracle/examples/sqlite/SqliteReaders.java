@@ -13,6 +13,8 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -21,91 +23,153 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.sqlite.ProgressHandler;
 import org.sqlite.SQLiteConfig;
 import org.sqlite.SQLiteConnection;
 import org.sqlite.SQLiteLimits;
+import org.sqlite.core.Codes;
 
 /**
- * Reads an SQLite database while commands change it. Each read begins a transaction on the calling thread, between two
- * commands, and sees that state on whichever thread it continues.
+ * Reads an SQLite database while commands change it. Each read begins a transaction, and sees that state on whichever
+ * thread it continues. The methods are called between two commands, on the thread that applies them.
  */
-public final class SqliteReaders {
+final class SqliteReaders {
     private interface ViewWriter {
         void write(SQLiteConnection view, OutputStream out) throws SQLException, IOException;
     }
 
+    /** The size of the write-ahead log above which new queries wait for it to be emptied. */
+    static final int LOG_LIMIT_BYTES = 8 << 20;
+
     private static final int THREADS = 4;
     private static final int MAX_QUERIES = 256;
     private static final int MAX_RESULT_SIZE = 4 << 20;
-
-    /** The errors that no query is to blame for: IOERR and CORRUPT. */
-    private static final Set<Integer> DISK_ERRORS = Set.of(10, 11);
+    private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
     private final Path file;
+    private final SqliteWriter writer;
     private final ExecutorService threads = Executors.newFixedThreadPool(THREADS);
-    private final Semaphore permits = new Semaphore(MAX_QUERIES);
+    private final ExecutorService truncator = Executors.newSingleThreadExecutor();
+    private final Semaphore permits = new Semaphore(MAX_QUERIES); // One for each unfinished query.
+    private final Semaphore views = new Semaphore(MAX_QUERIES); // One for each query that has begun its transaction.
+    private CompletableFuture<Void> truncation = CompletableFuture.completedFuture(null);
+    private volatile long nextTruncationBytes = LOG_LIMIT_BYTES;
     private volatile boolean closed;
 
-    /** Creates the readers of a database that is in WAL mode. */
-    public SqliteReaders(Path file) {
+    SqliteReaders(Path file, SqliteWriter writer) {
         this.file = file;
+        this.writer = writer;
     }
 
     /** Starts a query, which ends at the latest when its time is up or {@link #close} is called. */
-    public CompletionStage<Sql.Result> select(Sql.Statement query, Duration timeLeft) {
-        if (permits.availablePermits() == 0) {
-            throw new CommandRefusedException("too many queries are running");
+    CompletionStage<Sql.Result> select(Sql.Statement query, Duration timeLeft) {
+        if (!permits.tryAcquire()) {
+            throw new CommandRefusedException("too many queries are running. Try again later");
         }
         long startNanos = System.nanoTime();
+        ProgressHandler deadline = new ProgressHandler() {
+            @Override
+            protected int progress() {
+                Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+                return closed || elapsed.compareTo(timeLeft) > 0 ? 1 : 0;
+            }
+        };
+        // The copy keeps a caller's cancellation from skipping the release.
+        return truncation
+                .thenCompose(ignored -> start(query, deadline))
+                .whenComplete((result, failure) -> permits.release())
+                .copy();
+    }
+
+    private CompletableFuture<Sql.Result> start(Sql.Statement query, ProgressHandler deadline) {
         SQLiteConnection view = begin();
-        permits.acquireUninterruptibly();
+        views.acquireUninterruptibly();
         return CompletableFuture.supplyAsync(
                 () -> {
                     try (view) {
-                        ProgressHandler.setHandler(view, 10_000, new ProgressHandler() {
-                            @Override
-                            protected int progress() {
-                                Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
-                                return closed || elapsed.compareTo(timeLeft) > 0 ? 1 : 0;
-                            }
-                        });
+                        ProgressHandler.setHandler(view, 10_000, deadline);
                         return rows(view, query);
                     } catch (SQLException e) {
-                        throw DISK_ERRORS.contains(e.getErrorCode())
-                                ? new StorageFailedException("SQLite cannot read " + file, new IOException(e))
-                                : new CommandRefusedException(e.getMessage());
+                        throw failure(e);
                     } finally {
-                        permits.release();
+                        views.release();
                     }
                 },
                 threads);
     }
 
+    private RuntimeException failure(SQLException e) {
+        int code = e.getErrorCode();
+        if (SqliteWriter.isStatementError(e) || code == Codes.SQLITE_INTERRUPT || code == Codes.SQLITE_READONLY) {
+            return new CommandRefusedException(e.getMessage());
+        }
+        String text = "SQLite cannot read " + file + ": " + e.getMessage();
+        boolean broken = code == Codes.SQLITE_IOERR || code == Codes.SQLITE_CORRUPT;
+        return broken ? new StorageFailedException(text, new IOException(e)) : new IllegalStateException(text, e);
+    }
+
+    /**
+     * Empties the write-ahead log in the background if it is too large. SQLite cannot reuse the log while queries
+     * overlap, so new queries wait for the running ones. So that a slow query does not hold up all others, they wait
+     * only one second for each {@link #LOG_LIMIT_BYTES}, and then not again before the log has doubled.
+     */
+    void limitLog() {
+        long bytes = logBytes();
+        if (bytes <= LOG_LIMIT_BYTES) {
+            nextTruncationBytes = LOG_LIMIT_BYTES;
+        } else if (bytes > nextTruncationBytes && truncation.isDone()) {
+            truncation = CompletableFuture.runAsync(() -> truncateLog(bytes / LOG_LIMIT_BYTES), truncator);
+        }
+    }
+
+    private void truncateLog(long waitSeconds) {
+        try {
+            if (views.tryAcquire(MAX_QUERIES, waitSeconds, TimeUnit.SECONDS)) {
+                views.release(MAX_QUERIES);
+                writer.truncateLog();
+            }
+        } catch (SQLException | InterruptedException e) {
+            System.getLogger(getClass().getName()).log(System.Logger.Level.WARNING, "Cannot empty SQLite's log", e);
+        }
+        nextTruncationBytes = Math.max(LOG_LIMIT_BYTES, 2 * logBytes());
+    }
+
+    private long logBytes() {
+        return Path.of(file + "-wal").toFile().length();
+    }
+
     private static Sql.Result rows(SQLiteConnection view, Sql.Statement query) throws SQLException {
         view.setLimit(SQLiteLimits.SQLITE_LIMIT_LENGTH, MAX_RESULT_SIZE);
+        view.setLimit(SQLiteLimits.SQLITE_LIMIT_LIKE_PATTERN_LENGTH, SqliteWriter.MAX_PATTERN_BYTES);
         List<List<Optional<String>>> rows = new ArrayList<>();
+        Set<Integer> blobs = new HashSet<>();
         long size = 0;
         try (var prepared = query.prepare(view);
                 ResultSet found = prepared.executeQuery()) {
+            int columns = found.getMetaData().getColumnCount();
             while (found.next()) {
                 List<Optional<String>> row = new ArrayList<>();
-                for (int column = 1; column <= found.getMetaData().getColumnCount(); column++) {
-                    Optional<String> value = Optional.ofNullable(found.getString(column));
-                    size += 16 + value.orElse("").length();
-                    if (size > MAX_RESULT_SIZE) {
-                        throw new SQLException("the result is too large: add a LIMIT");
+                for (int column = 1; column <= columns; column++) {
+                    Object value = found.getObject(column);
+                    String text = value instanceof byte[] bytes ? HEX.formatHex(bytes) : found.getString(column);
+                    if (value instanceof byte[]) {
+                        blobs.add(rows.size() * columns + row.size());
                     }
-                    row.add(value);
+                    row.add(Optional.ofNullable(text));
+                    size += 16 + (text == null ? 0 : text.length()) / (value instanceof byte[] ? 2 : 1);
+                    if (size > MAX_RESULT_SIZE) {
+                        throw SqliteWriter.refusal("the result is too large: add a LIMIT");
+                    }
                 }
                 rows.add(row);
             }
         }
-        return new Sql.Result(0, rows);
+        return new Sql.Result(0, rows, blobs);
     }
 
     /** Captures the database file. SQLite can copy it only to another file, which is deleted afterward. */
-    public PinnedState pinCopy() {
+    PinnedState pinCopy() {
         Path copy = file.resolveSibling("snapshot.sqlite");
         return pin((view, out) -> {
             try {
@@ -121,7 +185,7 @@ public final class SqliteReaders {
     }
 
     /** Captures the schema and all rows, in a form that is the same on all members. */
-    public PinnedState pinRows() {
+    PinnedState pinRows() {
         return pin((view, out) -> {
             DataOutputStream data = new DataOutputStream(new BufferedOutputStream(out));
             writeRows(view, "SELECT name, sql FROM sqlite_schema ORDER BY name", data);
@@ -150,13 +214,13 @@ public final class SqliteReaders {
         out.writeInt(-2);
     }
 
-    private PinnedState pin(ViewWriter writer) {
+    private PinnedState pin(ViewWriter content) {
         SQLiteConnection view = begin();
         return new PinnedState() {
             @Override
             public void writeTo(OutputStream out) throws IOException {
                 try {
-                    writer.write(view, out);
+                    content.write(view, out);
                 } catch (SQLException e) {
                     throw new IOException(e);
                 }
@@ -187,15 +251,17 @@ public final class SqliteReaders {
                 throw e;
             }
         } catch (SQLException e) {
-            throw new IllegalStateException("SQLite cannot read " + file, e);
+            throw new IllegalStateException("SQLite cannot read " + file + ": " + e.getMessage(), e);
         }
     }
 
     /** Ends the running queries, and waits until they have closed their connections. */
-    public void close() {
+    void close() {
         closed = true;
-        threads.shutdown();
+        truncation.join();
         permits.acquireUninterruptibly(MAX_QUERIES);
         permits.release(MAX_QUERIES);
+        threads.shutdown();
+        truncator.shutdown();
     }
 }

@@ -17,6 +17,8 @@ public final class SqliteServer {
         }
         var builder = Raft.builder(new SqliteStateMachine(), Sql.REQUESTS, Sql.RESULTS)
                 .commandCheck(Sql::checkCommand)
+                .applicationVersion(Sql.VERSION)
+                .commandVersion(Sql::commandVersion)
                 .dataDirectory(Path.of(arguments[0]))
                 .raftAddress(arguments[1]);
         if (arguments.length > 2) {

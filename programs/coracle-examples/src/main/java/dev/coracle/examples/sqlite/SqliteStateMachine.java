@@ -1,19 +1,18 @@
 package dev.coracle.examples.sqlite;
 
-import dev.coracle.CommandRefusedException;
+import dev.coracle.EntryInfo;
 import dev.coracle.InPlaceStateMachine;
 import dev.coracle.QueryableStateMachine;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
@@ -21,47 +20,59 @@ import java.util.concurrent.CompletionStage;
 @SuppressWarnings("NullAway.Init") // The member calls open first.
 public final class SqliteStateMachine
         implements InPlaceStateMachine<Sql.Request, Sql.Result>, QueryableStateMachine<Sql.Request, Sql.Result> {
-    /** The errors that a statement causes on every member: ERROR, TOOBIG, CONSTRAINT and MISMATCH. */
-    private static final Set<Integer> STATEMENT_ERRORS = Set.of(1, 18, 19, 20);
+    /** The directories of all open databases in this process. */
+    private static final List<Path> DIRECTORIES = new ArrayList<>();
 
+    private Path directory;
     private Path file;
-    private Connection writer;
+    private SqliteWriter writer;
     private SqliteReaders readers;
 
     @Override
     public void open(Path directory) throws SQLException {
+        this.directory = directory;
         file = directory.resolve("database.sqlite");
-        Properties settings = new Properties();
-        settings.setProperty("journal_mode", "WAL"); // Readers do not block the writer.
-        settings.setProperty("synchronous", "OFF"); // The Raft log is durable.
-        settings.setProperty("foreign_keys", "true");
-        writer = DriverManager.getConnection("jdbc:sqlite:" + file, settings);
-        writer.setAutoCommit(false);
-        readers = new SqliteReaders(file);
+        writer = new SqliteWriter(file);
+        readers = new SqliteReaders(file, writer);
+        offerForTemporaryFiles(directory, true);
+    }
+
+    /**
+     * Keeps SQLite's temporary files on the data volume. The setting is shared by the whole process, and a host deletes
+     * the directories of its former replicas, so it always names the directory of an open database.
+     */
+    private static synchronized void offerForTemporaryFiles(Path directory, boolean isOpen) throws SQLException {
+        DIRECTORIES.remove(directory);
+        if (isOpen) {
+            DIRECTORIES.add(0, directory);
+        }
+        Path path = DIRECTORIES.stream().filter(Files::isWritable).findFirst().orElse(Path.of(""));
+        try (var connection = DriverManager.getConnection("jdbc:sqlite::memory:");
+                var statement = connection.createStatement()) {
+            statement.execute(
+                    "PRAGMA temp_store_directory = '" + path.toString().replace("'", "''") + "'");
+        }
     }
 
     @Override
     public Sql.Result apply(Sql.Request command) {
+        return apply(command, EntryInfo.of(0, null));
+    }
+
+    @Override
+    public Sql.Result apply(Sql.Request command, EntryInfo entry) {
         try {
-            try {
-                long changed = ((Sql.Transaction) command).execute(writer);
-                writer.commit();
-                return new Sql.Result(changed, List.of());
-            } catch (SQLException e) {
-                if (!STATEMENT_ERRORS.contains(e.getErrorCode())) {
-                    throw e;
-                }
-                writer.rollback();
-                throw new CommandRefusedException(e.getMessage());
-            }
+            long changed = writer.apply((Sql.Transaction) command, entry);
+            readers.limitLog();
+            return new Sql.Result(changed, List.of(), Set.of());
         } catch (SQLException e) {
-            throw new StorageFailedException("SQLite cannot use " + file, new IOException(e));
+            throw new StorageFailedException("SQLite cannot use " + file + ": " + e.getMessage(), new IOException(e));
         }
     }
 
     @Override
     public CompletionStage<Sql.Result> queryAsync(Sql.Request query, Duration timeLeft) {
-        return readers.select(Sql.checkQuery(query), timeLeft);
+        return readers.select(SqlRules.checkQuery(query), timeLeft);
     }
 
     @Override
@@ -85,7 +96,7 @@ public final class SqliteStateMachine
             close();
             Files.delete(file);
             Files.copy(in, file);
-            open(file.resolveSibling(""));
+            open(directory);
         } catch (SQLException e) {
             throw new IOException(e);
         }
@@ -95,5 +106,6 @@ public final class SqliteStateMachine
     public void close() throws SQLException {
         readers.close();
         writer.close();
+        offerForTemporaryFiles(directory, false);
     }
 }

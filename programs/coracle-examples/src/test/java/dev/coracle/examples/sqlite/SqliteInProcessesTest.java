@@ -3,6 +3,7 @@ package dev.coracle.examples.sqlite;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.ClusterClient;
+import dev.coracle.Consistency;
 import dev.coracle.RaftClient;
 import dev.coracle.StoppedMember;
 import dev.coracle.effects.Once;
@@ -12,8 +13,10 @@ import dev.coracle.testsupport.Ports;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.DriverManager;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,8 +32,7 @@ import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the example with its default settings, and kills a member during a start, a close and a snapshot transfer. */
-@Tag("long")
+/** Runs the example in three processes, with its default settings. */
 @Timeout(600)
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Process.destroy runs no shutdown hooks")
 class SqliteInProcessesTest {
@@ -52,7 +54,46 @@ class SqliteInProcessesTest {
         }
     }
 
+    /** The dump is the output of the sqlite3 shell. It gets a byte order mark, as from an editor on Windows. */
     @Test
+    @Tag("slow")
+    void aDumpEqualsItsOriginalOnEveryMember() throws Exception {
+        for (int i = 0; i < 3; i++) {
+            start(i, directory(i), addresses);
+        }
+        String dump;
+        try (InputStream in = getClass().getResourceAsStream("/sqlite/shop.sql")) {
+            dump = "\uFEFF" + new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        }
+        try (var client = client(addresses);
+                var original = DriverManager.getConnection("jdbc:sqlite::memory:");
+                var statement = original.createStatement()) {
+            statement.executeUpdate(dump);
+            propose(client, Sql.migration(dump), "dump");
+            List<String> expected = TestDatabase.content(TestDatabase.reader(original));
+            for (String address : addresses) {
+                try (var member = client(List.of(address))) {
+                    var local = member.withConsistency(Consistency.STALE);
+                    TestDatabase.Reader reader = query ->
+                            TestDatabase.column(local.query(Sql.of(query)).join());
+                    Await.until(
+                            address,
+                            () -> !reader.column("SELECT name FROM sqlite_schema")
+                                    .isEmpty());
+                    assertThat(TestDatabase.content(reader)).isEqualTo(expected);
+                }
+            }
+
+            execute(client, "INSERT INTO orders(customer) VALUES (1)");
+            String newest = "SELECT id FROM orders JOIN log ON id = \"order\" AND placed = at WHERE id > 2";
+            assertThat(TestDatabase.column(client.query(Sql.of(newest)).join())).containsExactly("4");
+            awaitEqualStates();
+        }
+    }
+
+    /** Kills a member during a start, a close and a snapshot transfer. */
+    @Test
+    @Tag("long")
     void theSumStaysExact() throws Exception {
         for (int i = 0; i < 3; i++) {
             start(i, directory(i), addresses);
@@ -160,10 +201,13 @@ class SqliteInProcessesTest {
     }
 
     private void execute(RaftClient<Sql.Request, Sql.Result> client, String text) {
-        Once once = Once.key(sum + text);
+        propose(client, Sql.transaction(Sql.of(text)), sum + text);
+    }
+
+    private static void propose(RaftClient<Sql.Request, Sql.Result> client, Sql.Request command, String key) {
         Await.until(
-                text,
-                () -> client.propose(Sql.transaction(Sql.of(text)), once)
+                key,
+                () -> client.propose(command, Once.key(key))
                         .handle((result, failure) -> failure == null)
                         .join());
     }
@@ -176,8 +220,7 @@ class SqliteInProcessesTest {
         checkSum();
     }
 
-    /** Waits until all members have the same rows, and checks the sum. */
-    private void checkSum() {
+    private void awaitEqualStates() {
         try (var operator = ClusterClient.open(addresses)) {
             Await.until(
                     "equal states",
@@ -187,6 +230,10 @@ class SqliteInProcessesTest {
                                     && found.differing().isEmpty())
                             .join());
         }
+    }
+
+    private void checkSum() {
+        awaitEqualStates();
         try (var client = client(addresses)) {
             assertThat(client.query(Sql.of("SELECT amount FROM total"))
                             .join()

@@ -1,21 +1,24 @@
 package dev.coracle.examples.sqlite;
 
+import static dev.coracle.examples.sqlite.TestDatabase.bytes;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.CommandRefusedException;
 import dev.coracle.StateMachine.PinnedState;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.Collections;
+import java.util.Deque;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -61,14 +64,6 @@ class SqliteStateMachineTest {
                 .get(0)
                 .get(0)
                 .orElse("");
-    }
-
-    private static byte[] bytes(PinnedState state) throws IOException {
-        try (state) {
-            var out = new ByteArrayOutputStream();
-            state.writeTo(out);
-            return out.toByteArray();
-        }
     }
 
     @Test
@@ -148,40 +143,59 @@ class SqliteStateMachineTest {
         assertThat(names(database)).isEqualTo("a,z");
     }
 
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "INSERT INTO t(name) VALUES (random())",
-                "INSERT INTO t(name) VALUES (\"RANDOM\" ())",
-                "INSERT INTO t(name) VALUES (random/*x*/())",
-                "INSERT INTO t(name) VALUES (datetime(?))",
-                "INSERT INTO t(name) VALUES (last_insert_rowid())",
-                "INSERT INTO t(name) VALUES (sqlite_version())",
-                "INSERT INTO t(name) SELECT file FROM pragma_database_list",
-                "INSERT OR ROLLBACK INTO t(name) VALUES ('a')",
-                "CREATE TABLE u(at DEFAULT CURRENT_TIMESTAMP)",
-                "CREATE TEMP TABLE u(x)",
-                "DELETE FROM t; DROP TABLE t",
-                "ATTACH 'other' AS other",
-                "PRAGMA foreign_keys = OFF",
-                "COMMIT"
-            })
-    void sqlThatDependsOnTheMemberIsKeptOutOfTheLog(String text) {
-        assertThatThrownBy(() -> Sql.checkCommand(Sql.transaction(Sql.of(text))))
-                .isInstanceOf(CommandRefusedException.class);
+    @Test
+    void blobsAndNullsStayExact() {
+        execute("CREATE TABLE u(x)");
+        byte[] bytes = {(byte) 0x9f, 0, (byte) 0xfe};
+        execute("INSERT INTO u VALUES (?), (?), (?), (?)", bytes, "9F00FE", new byte[0], null);
+        execute("INSERT INTO u VALUES (?)", (Object[]) null);
+
+        Sql.Result result = Sql.RESULTS.decode(
+                Sql.RESULTS.encode(query(database, "SELECT typeof(x), x FROM u").join()));
+        assertThat(TestDatabase.column(result)).containsExactly("blob", "text", "blob", "null", "null");
+        assertThat(result.rows().get(0).get(1)).contains("9F00FE");
+        assertThat(result.bytes(0, 1)).contains(bytes);
+        assertThat(result.bytes(1, 1)).contains("9F00FE".getBytes(UTF_8));
+        assertThat(result.bytes(2, 1)).contains(new byte[0]);
+        assertThat(result.bytes(3, 1)).isEmpty();
     }
 
-    /** A stale full-text index reports SQLITE_CORRUPT, and exhausted keys report SQLITE_FULL, on every member. */
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "CREATE VIRTUAL TABLE words USING fts5(name, content = 't')",
-                "create virtual\ntable words using fts4(name)",
-                "CREATE TABLE u(id INTEGER PRIMARY KEY AUTOINCREMENT)"
-            })
-    void tablesWhoseErrorsWouldStopAllMembersAreRefused(String text) {
-        assertThatThrownBy(() -> execute(text)).hasMessageContaining("must not contain");
-        execute("CREATE TABLE u(x, twice AS (2 * x) VIRTUAL)");
+    @Test
+    void aQueryLosesOnlyTheFunctionsThatCanCrashAMember() {
+        query(database, "/* ; */ SELECT random(), exp(1), datetime('now', 'localtime'), reverse(name) FROM t;")
+                .join();
+        String falling = "WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 50000) ";
+        query(database, falling + "SELECT upper_quartile(-i), lower_quartile(-i), mode(-i) FROM n")
+                .join();
+        assertThatThrownBy(() -> query(database, "SELECT padl('', 4294967297)")).hasMessageContaining("crash");
+    }
+
+    /** A query always runs, because the next one starts before the previous one may end. */
+    @Test
+    @Tag("slow")
+    void theLogStaysBoundedWhileQueriesOverlap() {
+        execute("CREATE TABLE u AS SELECT 0 AS x");
+        String brief = "WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 50000) SELECT max(i) FROM n, t";
+        Deque<CompletableFuture<Sql.Result>> running = new ArrayDeque<>();
+        for (int i = 0; i < 100; i++) {
+            running.add(query(database, brief));
+            execute("UPDATE u SET x = printf('%.1000000c', ?)", i % 10);
+            if (running.size() > 2) {
+                running.remove().join();
+            }
+            assertThat(directory.resolve("database.sqlite-wal").toFile().length())
+                    .isLessThan(4L * SqliteReaders.LOG_LIMIT_BYTES);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void aSlowQueryHoldsUpNeitherCommandsNorOtherQueriesWhenTheLogIsLarge() {
+        CompletableFuture<Sql.Result> endless = query(database, ENDLESS);
+        execute("CREATE TABLE u AS SELECT zeroblob(?)", SqliteReaders.LOG_LIMIT_BYTES);
+        execute("INSERT INTO t(name) VALUES ('b')");
+        assertThat(names(database)).isEqualTo("a,b");
+        assertThat(endless).isNotDone();
     }
 
     @Test
@@ -195,9 +209,10 @@ class SqliteStateMachineTest {
             strings = {
                 "WITH x AS (SELECT 1) DELETE FROM t RETURNING id",
                 "WITH n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT i FROM n",
-                "SELECT zeroblob(1000000000)"
+                "SELECT zeroblob(1000000000)",
+                "SELECT printf('%.20000c', 'a') LIKE replace(printf('%.20000c', 'a'), 'a', '%a')"
             })
-    void aQueryCanNeitherWriteNorFillTheHeap(String text) {
+    void aQueryCanNeitherWriteNorExhaustTheHeapOrTheStack(String text) {
         assertThatThrownBy(query(database, text)::join).hasCauseInstanceOf(CommandRefusedException.class);
         assertThat(names(database)).isEqualTo("a");
     }
