@@ -1,15 +1,16 @@
 package dev.coracle.scenarios;
 
 import dev.coracle.Codec;
-import dev.coracle.DiskStateMachine;
 import dev.coracle.Raft;
+import dev.coracle.StateMachine;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.SimulatedCluster;
 import dev.coracle.testkit.TestkitAccess;
 import dev.coracle.testkit.Violation;
+import dev.coracle.testkit.internal.application.DiskStateMachineFactory;
+import dev.coracle.testkit.internal.base.MemberFilePaths;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -25,15 +26,9 @@ public final class InitialCheckpointScenario {
     private static final int FOUNDERS = 5;
     private static final long INITIAL = 1_000;
 
-    /** A sum that begins with {@link #importable} in an empty directory. */
-    private final class ImportedSum implements DiskStateMachine<Long, Long> {
-        private long sum;
-
-        @Override
-        public void open(Path directory) throws IOException {
-            Path file = directory.resolve("sum");
-            sum = Files.exists(file) ? Long.parseLong(Files.readString(file)) : importable;
-        }
+    /** A sum that begins with {@link #importable}. The simulation keeps it in files, and takes its checkpoints. */
+    private final class ImportedSum implements StateMachine<Long, Long> {
+        private long sum = importable;
 
         @Override
         public Long apply(Long number) {
@@ -41,12 +36,15 @@ public final class InitialCheckpointScenario {
         }
 
         @Override
-        public void checkpoint(Path target) throws IOException {
-            Files.writeString(Files.createDirectories(target).resolve("sum"), Long.toString(sum));
+        public PinnedState snapshot() {
+            byte[] pinned = Codec.int64().encode(sum);
+            return out -> out.write(pinned);
         }
 
         @Override
-        public void close() {}
+        public void restore(InputStream in) throws IOException {
+            sum = Codec.int64().decode(in.readAllBytes());
+        }
     }
 
     private final SplittableRandom random;
@@ -57,6 +55,9 @@ public final class InitialCheckpointScenario {
     private InitialCheckpointScenario(long seed) {
         random = new SplittableRandom(seed);
         cluster = new SimulatedCluster<>(seed, ImportedSum::new, Codec.int64(), Codec.int64(), settings -> settings);
+        var internals = TestkitAccess.internals(cluster);
+        internals.setDiskMachines(
+                new DiskStateMachineFactory(internals.processes(), random.split(), host -> MemberFilePaths.DIRECTORY));
     }
 
     /** Runs one seed, and throws a {@link Violation} if a member lacks the initial state. */

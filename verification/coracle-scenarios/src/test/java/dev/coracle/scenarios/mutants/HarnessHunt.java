@@ -124,7 +124,7 @@ final class HarnessHunt {
             return "restarts";
         }
         if (FileStateBugs.ALL.contains(mutant)) {
-            return "files";
+            return FileStateBugs.ON_DISK.contains(mutant) ? "imports" : "files";
         }
         if (NewCommandBugs.ALL.contains(mutant)) {
             return "commands";

@@ -53,6 +53,9 @@ public final class SeedWorld {
             }
             if (kind.equals("files")) {
                 FirstStartScenario.run(seed);
+                return "";
+            }
+            if (kind.equals("imports")) {
                 InitialCheckpointScenario.run(seed);
                 return "";
             }

@@ -92,12 +92,15 @@ public final class LogCompactor {
     /** Returns the index of the oldest entry to keep for followers that are slightly behind the snapshot. */
     private long firstForCatchUp() {
         long end = log.snapshotMetadata().index() + 1;
-        long low = Math.max(log.firstIndex(), end - settings.catchUpEntries);
-        if (settings.firstSnapshot != null && end > 1) {
-            // Drop entry 1, so that a new member is sent a snapshot instead of replaying the log into its own state.
-            low = Math.max(low, 2);
-        }
+        long low = Math.max(oldestRetainable(), end - settings.catchUpEntries);
         return low >= end ? low : store.lowestWithin(settings.group, low, end, logLimits.beforeSnapshot());
+    }
+
+    /** Excludes entry 1, so that a new member is sent a snapshot instead of replaying the log into its own state. */
+    private long oldestRetainable() {
+        boolean dropsFirst =
+                settings.firstSnapshot != null && log.snapshotMetadata().index() > 0;
+        return Math.max(log.firstIndex(), dropsFirst ? 2 : 1);
     }
 
     /**
@@ -169,6 +172,7 @@ public final class LogCompactor {
         for (Status.PeerProgress peer : status.progress()) {
             kept = keepFor(peer, kept, end);
         }
+        kept = Math.max(kept, oldestRetainable());
         // The log does not discard entries that are currently being read from disk, so upTo may be lower than
         // requested.
         long upTo = log.compact(kept - 1);
