@@ -169,6 +169,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The effects or idempotency keys of {{ $labels.job }} are near maxEffectBytes, where commands are refused. Run `coracle cluster effects`."
+      - alert: CoracleKeyRetentionShortened
+        expr: min by (job) (coracle_effects_keys_retention_seconds and coracle_effects_keys_shortened > 0)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} remembers idempotency keys for only {{ $value | humanizeDuration }}, so a later retry is applied again. Raise the heap or maxEffectBytes."
       - alert: CoracleGroupsWithoutSpareVoter
         expr: sum by (job, type) (coracle_groups_at_risk) > 0
         for: 5m

@@ -178,6 +178,19 @@ tests:
           - {labels: '{alertname="CoracleReplicasBehind",instance="a"}', value: 1}
           - {labels: '{alertname="CoracleReplicasWarn",instance="b"}', value: 1}
 
+  - name: memory shortens the retention of keys in one job, and keepKeys in another
+    interval: 1m
+    input_series:
+      - {series: 'coracle_effects_keys_retention_seconds{job="c",instance="a"}', values: 3600+0x20}
+      - {series: 'coracle_effects_keys_shortened{job="c",instance="a"}', values: 1+0x20}
+      - {series: 'coracle_effects_keys_retention_seconds{job="d",instance="b"}', values: 600+0x20}
+      - {series: 'coracle_effects_keys_shortened{job="d",instance="b"}', values: 0+0x20}
+    promql_expr_test:
+      - eval_time: 6m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CoracleKeyRetentionShortened"}', value: 1}
+
   - name: a publisher is down, and its events fill the group
     interval: 1m
     input_series:

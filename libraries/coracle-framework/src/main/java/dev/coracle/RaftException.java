@@ -70,8 +70,8 @@ public final class RaftException extends RuntimeException {
         SESSION_EXPIRED,
         /**
          * The request was executed, but its result is unavailable. For example, an earlier attempt in a
-         * {@link ClientSession} applied the command and the cluster did not retain the result, or the result could
-         * not be encoded or decoded. The certainty is {@link Certainty#DONE}.
+         * {@link ClientSession} or with an idempotency key applied the command and the cluster did not retain the
+         * result, or the result could not be encoded or decoded. The certainty is {@link Certainty#DONE}.
          */
         RESULT_GONE,
         /**

@@ -17,7 +17,7 @@ import java.util.List;
  * @param keys the number of stored {@linkplain Once idempotency keys}, some of which may have expired
  * @param returned the total number of messages that this group sent and that came back as refused or undeliverable
  * @param usage the memory usage and limits of the backlogs, timers and idempotency keys; empty if the group uses none
- *     of them
+ *     of them. Keys that can shrink to make room for new ones are not counted
  * @param copyHeld whether timers and messages are suspended in addition to publishing, because the group was restored
  *     under another name
  * @param recorded whether the log records the effects of commands, so that a member whose code produces different
@@ -35,6 +35,9 @@ import java.util.List;
  * @param droppedMessages the number of refused or undeliverable messages that no command has compensated, since this
  *     member started. A state machine counts the messages that it has sent. For entities, the recipient's leader counts
  *     a refusal, and may count it twice if the leader changes
+ * @param keyRetention how long the group remembers an idempotency key at present. Zero for entities, for a group without
+ *     effects or keys, and if the member runs an earlier release
+ * @param keyRetentionShortened whether that time is less than the default of a day because memory is short
  */
 public record EffectsStatus(
         boolean active,
@@ -53,7 +56,9 @@ public record EffectsStatus(
         long waitingMessages,
         long tasks,
         long retryingTasks,
-        long droppedMessages) {
+        long droppedMessages,
+        Duration keyRetention,
+        boolean keyRetentionShortened) {
     /** Distinguishes a backlog of events from a backlog of messages. */
     public enum Kind {
         /** A backlog of events that are waiting to be published to a topic. */

@@ -9,6 +9,7 @@ import java.util.Objects;
  *
  * <p>The cluster retains the key for the time set with {@code keepKeys} on the builder or the group's type. During that time, a retry receives
  * the original result or refusal, and a different command with the same key is refused. Keys are scoped to one group.
+ * Without that setting, a retry after ten minutes may fail with {@code RESULT_GONE} instead of receiving the result.
  *
  * @param key 1 to {@value #MAX_BYTES} bytes in UTF-8, such as the {@code Idempotency-Key} header of an HTTP request
  */

@@ -123,6 +123,20 @@ final class EffectMeters {
                         .orElse(0));
         gauge("coracle.effects.keys", "Retained idempotency keys.", tags, () -> sum(EffectsStatus::keys));
         gauge(
+                "coracle.effects.keys.retention.seconds",
+                "The shortest time for which a group remembers idempotency keys.",
+                tags,
+                () -> sample().stream()
+                        .mapToDouble(group -> group.keyRetention().toMillis() / 1e3)
+                        .filter(seconds -> seconds > 0)
+                        .min()
+                        .orElse(Double.NaN));
+        gauge(
+                "coracle.effects.keys.shortened",
+                "Groups that remember idempotency keys for less than a day because memory is short.",
+                tags,
+                () -> sum(group -> group.keyRetentionShortened() ? 1 : 0));
+        gauge(
                 "coracle.effects.fill.ratio",
                 "How near the backlog, the timers or the keys are to their limit. At 1 commands or new keys are refused.",
                 tags,

@@ -158,6 +158,11 @@ class PlacedHostsTest {
         any().client("carts/2", CART).propose(1L, Once.key("k")).join();
         minutes.atLeast(scrapesWith("coracle_groups_warning"), "ReplicasWarn");
         minutes.atLeast(
+                scrapesWith("coracle_effects_keys_retention_seconds").stream()
+                        .map(text -> text.replaceAll("(?m)^(coracle_effects_keys_shortened\\S+) .*", "$1 1"))
+                        .toList(),
+                "KeyRetentionShortened");
+        minutes.atLeast(
                 scrapesWith("coracle_effects_events").stream()
                         .map(text -> text.replaceAll("(?m)^(coracle_effects_events_age_seconds\\S+) .*", "$1 61"))
                         .toList(),

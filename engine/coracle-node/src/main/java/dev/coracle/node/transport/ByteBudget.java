@@ -40,6 +40,9 @@ public final class ByteBudget {
     /** The number of bytes that hung Raft groups hold and cannot release. They are included in {@link #used}. */
     private long hanging;
 
+    /** The number of shares that hold memory. */
+    private int holders;
+
     /**
      * The shares (one per Raft group) that are waiting for free memory, oldest first. A group waits here only if it
      * holds no memory. Other groups need no wake-up, because they retry whenever they release memory.
@@ -89,6 +92,15 @@ public final class ByteBudget {
 
     private synchronized long leftByOthers(Share share) {
         return Math.max(0, size - used + share.held);
+    }
+
+    private synchronized long proportionalLimit(Share share, double fraction) {
+        long target = (long) (size * fraction);
+        return used <= target ? share.held + target - used : (long) ((double) share.held * target / used);
+    }
+
+    private synchronized long equalPart() {
+        return size / Math.max(1, holders);
     }
 
     private synchronized long room(Share share) {
@@ -142,6 +154,7 @@ public final class ByteBudget {
     private synchronized void add(Share share, long bytes) {
         if (!share.closed) {
             Check.that(share.held + bytes >= 0, "%d bytes are released, but %d are held", -bytes, share.held);
+            holders += Long.signum(share.held + bytes) - Long.signum(share.held);
             share.held += bytes;
             used += bytes;
             hanging += share.hangs ? bytes : 0;
@@ -254,6 +267,19 @@ public final class ByteBudget {
         /** Returns the size of the shared memory budget, minus the bytes that all its other users have acquired. */
         public long leftByOthers() {
             return budget == null ? Long.MAX_VALUE : budget.leftByOthers(this);
+        }
+
+        /**
+         * Returns how many bytes this share may hold if all shares together are to fill at most {@code fraction} of the
+         * budget. This share may use all of that memory that is free, and gives up its proportion of any excess.
+         */
+        public long proportionalLimit(double fraction) {
+            return budget == null ? Long.MAX_VALUE : budget.proportionalLimit(this, fraction);
+        }
+
+        /** Returns the size of the shared memory budget, divided by the number of shares that hold memory. */
+        public long equalPart() {
+            return budget == null ? Long.MAX_VALUE : budget.equalPart();
         }
 
         /** Returns the fraction of the shared memory budget that all its users together have acquired. */

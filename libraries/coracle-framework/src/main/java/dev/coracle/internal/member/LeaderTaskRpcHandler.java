@@ -221,6 +221,7 @@ final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
 
     private static byte[] commandWithKey(byte[] data) throws MalformedException {
         if (!(EffectLogEntry.decode(data) instanceof EffectLogEntry.Keyed keyed)
+                || keyed.budget() != null
                 || keyed.key().length == 0
                 || keyed.key().length > Once.MAX_BYTES) {
             throw new MalformedException("command", "must have a key of 1 to " + Once.MAX_BYTES + " bytes");

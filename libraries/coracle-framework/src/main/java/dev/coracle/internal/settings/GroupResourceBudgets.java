@@ -20,7 +20,9 @@ public interface GroupResourceBudgets {
          * The memory budget for all idempotency keys, including expired ones. An expired key stays in memory until its
          * group stores new keys.
          */
-        ALL_KEYS
+        ALL_KEYS,
+        /** The memory budget for idempotency keys with the default retention. Old keys shrink to stay within it. */
+        SHRINKABLE_KEYS
     }
 
     /** The budgets of a group that is alone in its process, and is limited only by its own settings. */

@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Even seeds run single members, odd seeds run hosts, and a quarter of the seeds keep the state on disk. The
  * members' wall clocks differ by seconds. A third of the seeds have capacity for only twenty effects, and end with a
- * cycle of full groups. Half of the seeds continue after a restore of an older state.
+ * cycle of full groups. Half of those run a {@link ShrinkingKeyWorkload} during the faults. Half of the seeds continue after a restore of an older state.
  */
 public final class EffectSimulation implements SeededSimulationRun {
     private static final Duration FAULTY_TIME = Duration.ofSeconds(3);
@@ -76,6 +76,7 @@ public final class EffectSimulation implements SeededSimulationRun {
     private final SimulatedEventConsumer receiver;
     private final OutboxClusterFixture shape;
     private final EffectWorkload load;
+    private @Nullable ShrinkingKeyWorkload lateRetries;
     private final CommonSimulationSteps steps;
     private final SimulatedOperator operator;
     private final RandomFaultInjector nemesis;
@@ -111,6 +112,7 @@ public final class EffectSimulation implements SeededSimulationRun {
         isTight = random.nextInt(3) == 0;
         EffectCountingStateMachine.Rules rules =
                 new EffectCountingStateMachine.Rules(layout, !isTight && random.nextInt(4) > 0, processes::violated);
+        boolean hasDefaultRetention = seed / 2 % 2 == 0 && (isTight || rules.keepsKeys());
         OutboxClusterFixture.Choices choices = new OutboxClusterFixture.Choices(
                 rules,
                 receiver,
@@ -119,12 +121,13 @@ public final class EffectSimulation implements SeededSimulationRun {
                 random.nextInt(15),
                 random.nextInt(4) == 0 ? 1 : 0,
                 isTight ? TIGHT_BYTES : 0,
-                rules.keepsKeys() ? null : Duration.ofMillis(300));
+                hasDefaultRetention ? null : rules.keepsKeys() ? Duration.ofDays(1) : Duration.ofMillis(300));
         ReplicaPlacementScenario trial = places ? new ReplicaPlacementScenario(random.split()) : null;
         shape = layout.shards() == 0
                 ? new SingleGroupOutboxFixture(processes, choices, random.split())
                 : new MultiGroupOutboxFixture(processes, choices, trial, random.split());
         load = new EffectWorkload(shape, rules);
+        lateRetries = isTight && hasDefaultRetention ? new ShrinkingKeyWorkload(shape) : null;
         SimulatedDeployment<?, ?> cluster = shape.cluster();
         steps = new CommonSimulationSteps(
                 cluster,
@@ -134,7 +137,7 @@ public final class EffectSimulation implements SeededSimulationRun {
         Set<Fault> faults = EnumSet.noneOf(Fault.class);
         faults.addAll(options.faults());
         faults.removeAll(APPLICATION_FAULTS);
-        skewsCalendars = faults.contains(Fault.CLOCK) && random.nextBoolean();
+        skewsCalendars = faults.contains(Fault.CLOCK) && random.nextBoolean() && lateRetries == null;
         RemoteClient<ClusterClient> console = steps.openConsole();
         otherClusters = new AddressReuseFaults(cluster, ClusterKind.APPLICATION, () -> {
             shape.discardClients();
@@ -217,6 +220,10 @@ public final class EffectSimulation implements SeededSimulationRun {
             moves.awaitRest();
         }
         settle();
+        if (lateRetries != null) {
+            lateRetries.checkRetention();
+            lateRetries = null;
+        }
         if (skewsCalendars) {
             new ClockSkewScenario(shape, load, receiver)
                     .run(random.split(), () -> runLoad(Duration.ofMillis(200), false));
@@ -242,6 +249,9 @@ public final class EffectSimulation implements SeededSimulationRun {
             SplittableRandom draws = random.split();
             if (plan.hasOperation(operations++)) {
                 load.act(draws);
+                if (lateRetries != null) {
+                    lateRetries.act(draws);
+                }
                 if (skews && draws.nextInt(30) == 0) {
                     processes
                             .host(draws.nextInt(processes.hosts()))

@@ -67,6 +67,36 @@ final class EffectBugs {
                     "keys = read.keys;",
                     ""),
             new Mutant(
+                    "a snapshot forgets the shrunken keys",
+                    "KEYS_APPLY_ONCE",
+                    "internal/effects/state/HashedKeyQueue.java",
+                    "ints.get(0, record);",
+                    ""),
+            new Mutant(
+                    "a shrunken key forgets its refusal",
+                    "KEYS_APPLY_ONCE",
+                    "internal/effects/state/HashedKeyQueue.java",
+                    "record[0] |= outcome.wasRefused() ? 1 : 0;",
+                    ""),
+            new Mutant(
+                    "a shrunken key matches any command",
+                    "KEYS_APPLY_ONCE",
+                    "internal/effects/state/KeyOutcome.java",
+                    "shortFingerprint != shorten(fingerprint)",
+                    "false"),
+            new Mutant(
+                    "a key shrinks within ten minutes",
+                    "KEYS_APPLY_ONCE",
+                    "internal/effects/state/ShrinkableKeyTable.java",
+                    "TimeUnit.MINUTES.toMillis(10)",
+                    "0"),
+            new Mutant(
+                    "a dropped key does not shorten the reported retention",
+                    "KEYS_APPLY_ONCE",
+                    "internal/effects/state/ShrinkableKeyTable.java",
+                    "droppedExpiryMillis = hashed.firstMillis();",
+                    ""),
+            new Mutant(
                     "an outvoted leader uses its own clock",
                     "MAJORITY_TIME",
                     "internal/effects/leader/ClockSkewMonitor.java",

@@ -3,11 +3,13 @@ package dev.coracle.internal.effects.leader;
 import dev.coracle.Heap;
 import dev.coracle.Usage;
 import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.effects.state.KeyMemoryBudget;
 import dev.coracle.internal.extension.DecidingStateMachine;
 import dev.coracle.internal.settings.GroupResourceBudgets.EffectBudget;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.node.transport.ByteBudget;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +35,12 @@ public final class EffectMemoryLimits implements AutoCloseable {
 
     private static final long STEP_BYTES = GUARANTEED_BYTES / 8;
     private static final long UNKNOWN_HEAP_BYTES = 512 << 20;
+
+    /**
+     * The fraction of their memory above which old idempotency keys shrink. The rest is a margin, so that one group of a
+     * host does not drop keys while others still have keys to shrink.
+     */
+    private static final double SHRINK_FILL = 0.75;
 
     /**
      * The share of the host's memory budget that a group has taken for one purpose, such as its timers. The amount is
@@ -149,7 +157,7 @@ public final class EffectMemoryLimits implements AutoCloseable {
             }
             return "its share of the host's memory for " + name + ", which "
                     + (capBytes() < charge.share.limit()
-                            ? "the expired keys of other groups reduce until they are removed"
+                            ? "the old keys of other groups reduce until they are removed"
                             : "shrinks as other groups use theirs")
                     + " and which " + setting + " replaces,";
         }
@@ -182,11 +190,15 @@ public final class EffectMemoryLimits implements AutoCloseable {
     private final long heapBytes;
     private final String setting;
     private final Charge allKeys;
+    private final Charge shrinkableKeys;
+    private final LongSupplier clockMillis;
 
     /** The size of the idempotency keys that have expired but are not removed yet. Guarded by this. */
     private long expiredKeyBytes;
 
-    public EffectMemoryLimits(EffectState state, MemberConfiguration<?, ?, ?> settings, Heap heap) {
+    public EffectMemoryLimits(
+            EffectState state, MemberConfiguration<?, ?, ?> settings, Heap heap, LongSupplier clockMillis) {
+        this.clockMillis = clockMillis;
         this.state = state;
         givenBytes = settings.maxEffectBytes;
         heapBytes = heap.maxBytes() > 0 ? heap.maxBytes() : UNKNOWN_HEAP_BYTES;
@@ -196,6 +208,7 @@ public final class EffectMemoryLimits implements AutoCloseable {
         timers = new Part("timers", EffectState.Sizes::timers, new Charge(settings, EffectBudget.TIMERS));
         keys = new Part("keys", EffectState.Sizes::keys, new Charge(settings, EffectBudget.UNEXPIRED_KEYS));
         allKeys = new Charge(settings, EffectBudget.ALL_KEYS);
+        shrinkableKeys = new Charge(settings, EffectBudget.SHRINKABLE_KEYS);
         DecidingStateMachine<?, ?> deciding = settings.deciding();
         decides = deciding != null;
         received = new Part(RECEIVED, sizes -> deciding == null ? 0 : deciding.receivedBytes(), backlog.charge);
@@ -209,7 +222,29 @@ public final class EffectMemoryLimits implements AutoCloseable {
         backlog.account(0);
         timers.account(0);
         keys.account(expiredKeyBytes);
-        allKeys.set(keys.usedBytes());
+        allKeys.set(state.sizes().allKeys());
+        shrinkableKeys.set(givenBytes > 0 ? 0 : state.sizes().shrinkableKeys());
+    }
+
+    /**
+     * Returns the memory that keys with the default retention may take. Old keys count against this budget, but not
+     * against the limit {@link #keys}, because they make room for new ones.
+     */
+    KeyMemoryBudget shrinkableKeyBudget() {
+        ByteBudget.Share share = shrinkableKeys.share;
+        if (givenBytes > 0 || !share.isLimited()) {
+            long bytes = keys.limitBytes() - state.sizes().fixedKeys();
+            return new KeyMemoryBudget((long) (bytes * SHRINK_FILL), bytes);
+        }
+        // All groups shrink keys when the host's memory is short, but only those with more than an equal part drop any.
+        return new KeyMemoryBudget(
+                Math.max(2 * STEP_BYTES, share.proportionalLimit(SHRINK_FILL)),
+                Math.max(GUARANTEED_BYTES, Math.max(share.equalPart(), share.proportionalLimit(1))));
+    }
+
+    /** Stops counting the idempotency keys that have become old against the limit {@link #keys}. */
+    void ageKeys() {
+        state.ageKeys(clockMillis.getAsLong());
     }
 
     /**
@@ -231,10 +266,11 @@ public final class EffectMemoryLimits implements AutoCloseable {
     }
 
     /**
-     * Stops charging the memory of expired idempotency keys to the host's shared budget, so that other groups can use
+     * Stops charging the memory of old and expired idempotency keys to the host's shared budget, so that other groups can use
      * that part of the budget.
      */
     void discountExpiredKeys(long nowMillis) {
+        ageKeys();
         long bytes = state.expiredKeyBytes(nowMillis);
         synchronized (this) {
             expiredKeyBytes = bytes;
@@ -278,11 +314,13 @@ public final class EffectMemoryLimits implements AutoCloseable {
         if (decides) {
             return List.of(backlog.usage(), received.usage());
         }
+        ageKeys();
         return state.isUsed() ? List.of(backlog.usage(), timers.usage(), keys.usage()) : List.of();
     }
 
     @Override
     public void close() {
-        Stream.of(backlog.charge, timers.charge, keys.charge, allKeys).forEach(charge -> charge.share.close());
+        Stream.of(backlog.charge, timers.charge, keys.charge, allKeys, shrinkableKeys)
+                .forEach(charge -> charge.share.close());
     }
 }

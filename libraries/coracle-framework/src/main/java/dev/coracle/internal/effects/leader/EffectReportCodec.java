@@ -44,7 +44,8 @@ public final class EffectReportCodec {
         writeGaps(
                 status.gaps(),
                 out.bool(status.copyHeld()).bool(status.recorded()).int64(status.refusedTimers()));
-        boolean hasDropped = status.droppedMessages() > 0;
+        boolean hasRetention = !status.keyRetention().isZero();
+        boolean hasDropped = status.droppedMessages() > 0 || hasRetention;
         if (status.parked() > 0 || status.waitingMessages() > 0 || status.tasks() > 0 || hasDropped) {
             out.int64(status.parked()).int64(status.waitingMessages());
         }
@@ -53,6 +54,9 @@ public final class EffectReportCodec {
         }
         if (hasDropped) {
             out.int64(status.droppedMessages());
+        }
+        if (hasRetention) {
+            out.int64(status.keyRetention().toMillis()).bool(status.keyRetentionShortened());
         }
     }
 
@@ -95,7 +99,9 @@ public final class EffectReportCodec {
                 in.hasMore() ? in.int64("waitingMessages") : 0,
                 in.hasMore() ? in.int64("tasks") : 0,
                 in.hasMore() ? in.int64("retryingTasks") : 0,
-                in.hasMore() ? in.int64("droppedMessages") : 0);
+                in.hasMore() ? in.int64("droppedMessages") : 0,
+                Duration.ofMillis(in.hasMore() ? in.int64("keyRetention") : 0),
+                in.hasMore() && in.bool("keyRetentionShortened"));
     }
 
     public static byte[] encode(GapReport report) {

@@ -36,6 +36,7 @@ public final class EffectStatusReporter {
 
     private final EffectState state;
     private final EffectMemoryLimits limits;
+    private final KeyRetentionPolicy keyRetention;
     private final OutboxDispatcher dispatcher;
     private final EffectEntryProposer proposals;
     private final MessageGapTracker gaps;
@@ -47,6 +48,7 @@ public final class EffectStatusReporter {
     public EffectStatusReporter(
             EffectState state,
             EffectMemoryLimits limits,
+            KeyRetentionPolicy keyRetention,
             OutboxDispatcher dispatcher,
             EffectEntryProposer proposals,
             MessageGapTracker gaps,
@@ -60,6 +62,7 @@ public final class EffectStatusReporter {
         this.group = group;
         this.state = state;
         this.limits = limits;
+        this.keyRetention = keyRetention;
         this.dispatcher = dispatcher;
         this.proposals = proposals;
         this.clusterId = clusterId;
@@ -83,6 +86,7 @@ public final class EffectStatusReporter {
                         pending.newest(),
                         leads() && isLate(pending) ? reasonFor(pending) : problemOf(pending.address())))
                 .toList();
+        Duration retention = machine == null && state.isUsed() ? keyRetention.retention() : Duration.ZERO;
         return new EffectsStatus(
                 origin.active(),
                 awaitsRelease() || (group.isEmpty() && isRehearsing()),
@@ -100,7 +104,9 @@ public final class EffectStatusReporter {
                 stored.waitingMessages(),
                 stored.tasks(),
                 stored.retryingTasks(),
-                counts.dropped() + (machine == null ? 0 : machine.droppedMessages()));
+                counts.dropped() + (machine == null ? 0 : machine.droppedMessages()),
+                retention,
+                !retention.isZero() && keyRetention.isShortened(retention));
     }
 
     private StoredWork storedWork() {
@@ -203,6 +209,11 @@ public final class EffectStatusReporter {
                         + (part.isFull() ? "; it refuses commands" : "; at the limit, it will refuse commands"));
             }
         }
+        Duration retention = keyRetention.retention();
+        if (keyRetention.isShortened(retention)) {
+            warnings.add(keyRetention.describeShortened(retention));
+        }
+        limits.ageKeys();
         // Warn if the memory for idempotency keys is nearly full. Skip the warning if the oldest key expired a while
         // ago, because the memory of expired keys is freed when new keys need it.
         if (limits.keys.fill() >= WARNING_FILL

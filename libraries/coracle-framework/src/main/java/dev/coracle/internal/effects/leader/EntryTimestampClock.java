@@ -174,7 +174,7 @@ public final class EntryTimestampClock {
      * Returns the current wall-clock time for use in status reports and error messages. If the wall clock jumps, the
      * result jumps immediately too, whereas {@link #nowMillis} ignores the jump at first.
      */
-    long estimateMillis() {
+    public long estimateMillis() {
         long calendarMillis = timing.clock().timeMillis();
         Checked valid = validAt(calendarMillis);
         return calendarMillis + (valid == null ? 0 : valid.correctionMillis);

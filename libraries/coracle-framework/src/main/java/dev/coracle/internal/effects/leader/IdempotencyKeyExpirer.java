@@ -2,12 +2,13 @@ package dev.coracle.internal.effects.leader;
 
 import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.effects.state.KeyMemoryBudget;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proposes log entries that remove expired idempotency keys. Commands with a new key also remove some expired keys, and
- * this class removes the rest. Only the leader's effect processing thread may use this class, except for
+ * Proposes log entries that remove expired idempotency keys, and that shrink old ones if their memory is short. Commands
+ * with a new key also do some of that work, and this class does the rest. Only the leader's effect processing thread may use this class, except for
  * {@link #hasWork}.
  */
 public final class IdempotencyKeyExpirer {
@@ -24,24 +25,32 @@ public final class IdempotencyKeyExpirer {
     private static final long MAX_SLEEP_MILLIS = 60_000;
 
     private final EffectState state;
+    private final EffectMemoryLimits limits;
     private final EffectEntryProposer proposals;
     private final EffectThread worker;
     private volatile boolean sleeping;
     private boolean proposing;
 
-    public IdempotencyKeyExpirer(EffectState state, EffectEntryProposer proposals, EffectThread worker) {
+    /**
+     * Whether the keys are being fitted to their budget. That starts only after a sleep, because a host's budget changes
+     * with each command of its other groups.
+     */
+    private boolean fitting;
+
+    public IdempotencyKeyExpirer(
+            EffectState state, EffectMemoryLimits limits, EffectEntryProposer proposals, EffectThread worker) {
+        this.limits = limits;
         this.state = state;
         this.proposals = proposals;
         this.worker = worker;
     }
 
     boolean hasWork() {
-        return !sleeping && state.isRecording() && state.sizes().keys() > 0;
+        return !sleeping && state.isRecording() && state.sizes().allKeys() > 0;
     }
 
     /**
-     * Proposes a log entry that removes the expired keys. If no removal is due yet, schedules a wake-up for the time
-     * when one will be.
+     * Proposes a log entry that removes expired keys or shrinks old ones. If neither is due, schedules a wake-up.
      *
      * @param again a callback that makes the caller invoke this method again
      */
@@ -53,25 +62,34 @@ public final class IdempotencyKeyExpirer {
             return;
         }
         long leftMillis = Math.min(firstMillis - proposals.nowMillis(), MAX_SLEEP_MILLIS) + DELAY_MILLIS;
+        KeyMemoryBudget budget = fitting && proposals.isAtLevel11() ? limits.shrinkableKeyBudget() : null;
         if (leftMillis <= 0) {
-            proposing = true;
-            Runnable end = () -> {
-                proposing = false;
-                again.run();
-            };
-            proposals.propose(
-                    new EffectLogEntry.ExpireKeys(KEYS_PER_ENTRY),
-                    worker.<@Nullable Object>reply(
-                            applied -> end.run(),
-                            failure -> worker.schedule(end, proposals.timing().electionNanos())));
+            propose(new EffectLogEntry.ExpireKeys(KEYS_PER_ENTRY), again);
+        } else if (budget != null && state.canShrinkKeys(budget, proposals.nowMillis())) {
+            propose(new EffectLogEntry.ShrinkKeys(budget), again);
         } else if (!sleeping) {
+            fitting = false;
             sleeping = true;
             worker.schedule(
                     () -> {
                         sleeping = false;
+                        fitting = true;
                         again.run();
                     },
                     TimeUnit.MILLISECONDS.toNanos(leftMillis));
         }
+    }
+
+    private void propose(EffectLogEntry entry, Runnable again) {
+        proposing = true;
+        Runnable end = () -> {
+            proposing = false;
+            again.run();
+        };
+        proposals.propose(
+                entry,
+                worker.<@Nullable Object>reply(
+                        applied -> end.run(),
+                        failure -> worker.schedule(end, proposals.timing().electionNanos())));
     }
 }

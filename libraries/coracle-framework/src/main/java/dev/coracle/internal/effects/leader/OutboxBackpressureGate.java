@@ -12,7 +12,6 @@ import dev.coracle.internal.state.LogFormat;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,22 +19,15 @@ import org.jspecify.annotations.Nullable;
  * refuses them while the pending effects exceed a memory limit.
  */
 public final class OutboxBackpressureGate implements CommandAdmissionGate {
-    /** The default lifetime of an idempotency key while memory is plentiful. It outlasts an outage. */
-    private static final long LONG_KEY_MILLIS = TimeUnit.DAYS.toMillis(1);
-
-    /** The fraction of their memory that keys may fill before new ones get the shorter default lifetime. */
-    private static final double LONG_KEYS_FILL = 0.25;
-
     private final EffectState state;
     private final EffectEnablementPolicy beginPolicy;
     private final GroupDeletionFence deletionFence;
     private final EffectMemoryLimits limits;
+    private final KeyRetentionPolicy keyRetention;
     private final ProposalThrottle throttle;
     private final EffectStatusReporter report;
     private final Clock wallClock;
     private final EntryTimestampClock clock;
-    private final long keepKeysMillis;
-    private final boolean isKeepKeysGiven;
     private final boolean isNative;
     private final boolean leaderDecides;
 
@@ -50,6 +42,7 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
             EffectEnablementPolicy beginPolicy,
             GroupDeletionFence deletionFence,
             EffectMemoryLimits limits,
+            KeyRetentionPolicy keyRetention,
             ProposalThrottle throttle,
             EffectStatusReporter report,
             MemberConfiguration<?, ?, ?> settings,
@@ -59,12 +52,11 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
         this.beginPolicy = beginPolicy;
         this.deletionFence = deletionFence;
         this.limits = limits;
+        this.keyRetention = keyRetention;
         this.throttle = throttle;
         this.report = report;
         wallClock = proposals.timing().clock();
         clock = proposals.clock();
-        keepKeysMillis = settings.keepKeys.toMillis();
-        isKeepKeysGiven = settings.keepKeysGiven;
         isNative = format instanceof CoracleLogFormat;
         leaderDecides = settings.deciding() != null;
         maxProposalBytes =
@@ -121,7 +113,7 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
     /**
      * Returns the memory limit that prevents a command from being accepted, or null if there is none. A retry with a
      * known idempotency key is always accepted, because it uses no more memory and its caller must get the result. If
-     * the limit on idempotency keys is reached, a new key is accepted only if an expired key can make room for it.
+     * the limit on idempotency keys is reached, a new key is accepted only if an old or expired key can make room for it.
      */
     private EffectMemoryLimits.@Nullable Part fullFor(byte[] data, CommandAppendPreconditions needed) {
         EffectMemoryLimits.Part full = limits.full(needed.room());
@@ -132,7 +124,10 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
         if (state.hasKey(EffectLogEntry.Keyed.nameIn(data), nowMillis)) {
             return null;
         }
-        return full != null || state.counts().firstExpiryMillis() <= nowMillis ? full : limits.keys;
+        limits.ageKeys();
+        return full != null || !limits.keys.isFull() || state.counts().firstExpiryMillis() <= nowMillis
+                ? full
+                : limits.keys;
     }
 
     private void stamp(byte[] data, long deadlineNanos, Reply<@Nullable Object> reply, Proposer propose) {
@@ -152,11 +147,7 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
     }
 
     private byte[] entryOf(byte[] data, long nowMillis) {
-        return hasKey(data) ? EffectLogEntry.Keyed.withExpiry(data, nowMillis + keyLifetimeMillis()) : data;
-    }
-
-    private long keyLifetimeMillis() {
-        return !isKeepKeysGiven && limits.keysFillLessThan(LONG_KEYS_FILL) ? LONG_KEY_MILLIS : keepKeysMillis;
+        return hasKey(data) ? keyRetention.entryOf(data, nowMillis) : data;
     }
 
     /**

@@ -124,6 +124,11 @@ final class DueTimeOrderedSet {
         return countedBytes;
     }
 
+    /** Returns the total size of the items that are due at the time of the last call of {@link #bytesDue}. */
+    long lastBytesDue() {
+        return countedBytes;
+    }
+
     private static Slot after(long timeMillis) {
         return new Slot(new PendingEffect(EffectId.NONE, timeMillis, "", new byte[0]), Integer.MAX_VALUE);
     }

@@ -196,6 +196,8 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
                 begin(begin, origin);
             } else if (entry instanceof EffectLogEntry.ExpireKeys expire) {
                 keys.expire(millisOf(info), expire.limit());
+            } else if (entry instanceof EffectLogEntry.ShrinkKeys shrink) {
+                state.shrinkableKeys.fit(shrink.budget(), millisOf(info));
             } else if (!origin.hasBegun()) {
                 LOG.debug("entry {} has no effect, since effects are not enabled", index);
             } else if (entry instanceof EffectLogEntry.Acknowledge acknowledge) {

@@ -38,21 +38,32 @@ public sealed interface EffectLogEntry {
     /**
      * A command with an idempotency key.
      *
-     * @param expiryMillis the key's expiry time, which the leader sets; 0 in a request
+     * @param expiryMillis the key's expiry time, which the leader sets; 0 in a request, and if there is a budget
+     * @param budget if not null, the key goes into the {@link ShrinkableKeyTable}, which is then fitted to this budget.
+     * Such an entry has its own type, which requires level 11, and has the budget in place of the expiry time
      */
     // Array components are harmless in this record, because equals() is never called.
     @SuppressWarnings("ArrayRecordComponent")
-    record Keyed(long expiryMillis, byte[] key, byte[] command) implements EffectLogEntry {
+    record Keyed(
+            long expiryMillis,
+            byte[] key,
+            byte[] command,
+            @Nullable KeyMemoryBudget budget) implements EffectLogEntry {
         private static final int TYPE = 2;
+        private static final int SHRINKABLE_TYPE = 22;
         private static final int EXPIRY_OFFSET = 2;
         private static final int KEY_OFFSET = EXPIRY_OFFSET + Long.BYTES + Integer.BYTES;
+
+        public Keyed(long expiryMillis, byte[] key, byte[] command) {
+            this(expiryMillis, key, command, null);
+        }
 
         @Override
         public byte[] encode() {
             return ByteBuffer.allocate(KEY_OFFSET + key.length + command.length)
                     .put((byte) EntryEnvelope.EFFECTS)
-                    .put((byte) TYPE)
-                    .putLong(expiryMillis)
+                    .put((byte) (budget == null ? TYPE : SHRINKABLE_TYPE))
+                    .putLong(budget == null ? expiryMillis : budget.encode())
                     .putInt(key.length)
                     .put(key)
                     .put(command)
@@ -63,6 +74,14 @@ public sealed interface EffectLogEntry {
         public static byte[] withExpiry(byte[] data, long expiryMillis) {
             return ByteBuffer.wrap(data.clone())
                     .putLong(EXPIRY_OFFSET, expiryMillis)
+                    .array();
+        }
+
+        /** Returns a copy of an encoded entry with the given budget. */
+        public static byte[] withBudget(byte[] data, KeyMemoryBudget budget) {
+            return ByteBuffer.wrap(data.clone())
+                    .put(1, (byte) SHRINKABLE_TYPE)
+                    .putLong(EXPIRY_OFFSET, budget.encode())
                     .array();
         }
 
@@ -326,6 +345,14 @@ public sealed interface EffectLogEntry {
         }
     }
 
+    /** Fits the {@link ShrinkableKeyTable} to a budget, as a command with a new key does. Requires level 11. */
+    record ShrinkKeys(KeyMemoryBudget budget) implements EffectLogEntry {
+        @Override
+        public byte[] encode() {
+            return start(23).int64(budget.encode()).toByteArray();
+        }
+    }
+
     private static ByteWriter start(int type) {
         return new ByteWriter().int8(EntryEnvelope.EFFECTS).int8(type);
     }
@@ -367,6 +394,11 @@ public sealed interface EffectLogEntry {
             case 16 -> new CloseGroup(in.int64("until"), in.int64("cluster"));
             case 17 -> new StartNormalizing();
             case 18 -> new StartLevel10();
+            case Keyed.SHRINKABLE_TYPE -> {
+                KeyMemoryBudget budget = KeyMemoryBudget.decode(in.int64("budget"));
+                yield new Keyed(0, in.bytes("key"), in.rest(), budget);
+            }
+            case 23 -> new ShrinkKeys(KeyMemoryBudget.decode(in.int64("budget")));
             default ->
                 throw new MalformedException(
                         "type",

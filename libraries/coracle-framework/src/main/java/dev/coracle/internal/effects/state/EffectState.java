@@ -53,14 +53,28 @@ public final class EffectState {
      */
     private static final int NORMALIZING = 4;
 
+    /**
+     * The snapshot format version that adds the state of level 11. It is written only if there is such state. A flag
+     * records whether the group normalizes its effects.
+     */
+    private static final int LEVEL_11 = 5;
+
     private static final int MAX_DESCRIBED = 5;
 
     /**
      * The estimated heap usage, in bytes, of the undelivered events and messages, of the timers and of the idempotency
      * keys.
+     *
+     * @param keys the keys whose memory cannot be freed before they expire or become old; see {@link #ageKeys}
+     * @param fixedKeys the keys with a fixed lifetime
+     * @param shrinkableKeys the keys in the {@link ShrinkableKeyTable}
      */
-    public record Sizes(long backlog, long timers, long keys) {
-        public static final Sizes NONE = new Sizes(0, 0, 0);
+    public record Sizes(long backlog, long timers, long keys, long fixedKeys, long shrinkableKeys) {
+        public static final Sizes NONE = new Sizes(0, 0, 0, 0, 0);
+
+        public long allKeys() {
+            return fixedKeys + shrinkableKeys;
+        }
     }
 
     /**
@@ -102,7 +116,11 @@ public final class EffectState {
 
     GroupOutboxRegistry outboxes = new GroupOutboxRegistry();
     DueTimeOrderedSet timers = new DueTimeOrderedSet();
+
+    /** The idempotency keys with a fixed lifetime. */
     DueTimeOrderedSet keys = new DueTimeOrderedSet();
+
+    ShrinkableKeyTable shrinkableKeys = new ShrinkableKeyTable();
     BackupCutoffCalculator marks = new BackupCutoffCalculator(0);
     volatile EffectDigestBuffer digests = new EffectDigestBuffer();
 
@@ -174,7 +192,6 @@ public final class EffectState {
     void changed() {
         Sizes before = sizes;
         Sizes after = measure();
-        sizes = after;
         onChange.accept(Math.max(0, after.backlog - before.backlog)
                 + Math.max(0, after.timers - before.timers)
                 + Math.max(0, after.keys - before.keys));
@@ -185,12 +202,19 @@ public final class EffectState {
      * is told that 0 bytes were added, because the restored data does not come from a single command.
      */
     void replaced() {
-        sizes = measure();
+        measure();
         onChange.accept(0);
     }
 
-    private Sizes measure() {
-        return new Sizes(outboxes.bytes(), timers.bytes(), keys.bytes());
+    private synchronized Sizes measure() {
+        Sizes measured = new Sizes(
+                outboxes.bytes(),
+                timers.bytes(),
+                keys.bytes() + shrinkableKeys.recentBytes(),
+                keys.bytes(),
+                shrinkableKeys.bytes());
+        sizes = measured;
+        return measured;
     }
 
     public boolean isUsed() {
@@ -242,7 +266,13 @@ public final class EffectState {
 
     public synchronized Counts counts() {
         return new Counts(
-                timers.size(), timers.firstMillis(), keys.size(), keys.firstMillis(), returned, refusedTimers, dropped);
+                timers.size(),
+                timers.firstMillis(),
+                keys.size() + shrinkableKeys.size(),
+                Math.min(keys.firstMillis(), shrinkableKeys.firstExpiryMillis()),
+                returned,
+                refusedTimers,
+                dropped);
     }
 
     public synchronized List<OutboxQueueId> pendingAddresses() {
@@ -412,10 +442,34 @@ public final class EffectState {
         return keys.bytesDue(nowMillis);
     }
 
+    /** Removes the shrinkable keys that have become old from {@link Sizes#keys}. */
+    public synchronized void ageKeys(long nowMillis) {
+        if (shrinkableKeys.size() > 0) {
+            shrinkableKeys.age(nowMillis);
+            measure();
+        }
+    }
+
     /** Returns whether an idempotency key is stored and has not expired. */
-    public synchronized boolean hasKey(String name, long nowMillis) {
+    public boolean hasKey(String name, long nowMillis) {
+        return findKey(name, nowMillis) != null;
+    }
+
+    synchronized @Nullable KeyOutcome findKey(String name, long nowMillis) {
         PendingEffect key = keys.get(name);
-        return key != null && key.timeMillis() > nowMillis;
+        return key != null && key.timeMillis() > nowMillis
+                ? new KeyOutcome.Whole(key)
+                : shrinkableKeys.find(name, nowMillis);
+    }
+
+    /** Returns whether a {@link EffectLogEntry.ShrinkKeys} entry would free memory. */
+    public synchronized boolean canShrinkKeys(KeyMemoryBudget budget, long nowMillis) {
+        return shrinkableKeys.canFree(budget, nowMillis);
+    }
+
+    /** Returns the age up to which shrinkable keys are remembered. */
+    public synchronized long keyRetentionMillis(long nowMillis) {
+        return shrinkableKeys.retentionMillis(nowMillis);
     }
 
     /**
@@ -461,9 +515,13 @@ public final class EffectState {
         Map<Long, EffectId> senders = new TreeMap<>(received);
         Map<String, RecipientNameBinding> bindings = new TreeMap<>(outboxes.bindings);
         List<EffectSnapshotSection> sections = List.of(outboxes.pin(), timers.pin(), keys.pin());
-        int version = normalizing
-                ? NORMALIZING
-                : isRecording() ? WITH_DIGESTS : bindings.isEmpty() ? FIRST_VERSION : WITH_BINDINGS;
+        EffectSnapshotSection pinnedShrinkableKeys = shrinkableKeys.pin();
+        boolean isNormalizing = normalizing;
+        int version = shrinkableKeys.hasContent()
+                ? LEVEL_11
+                : normalizing
+                        ? NORMALIZING
+                        : isRecording() ? WITH_DIGESTS : bindings.isEmpty() ? FIRST_VERSION : WITH_BINDINGS;
         EffectSnapshotSection pinnedDigests = digests.pin();
         EffectLogEntry.CloseGroup pinnedClosure = closure;
         return target -> {
@@ -494,6 +552,10 @@ public final class EffectState {
                 out.writeLong(pinnedClosure.untilMillis());
                 out.writeLong(pinnedClosure.cluster());
             }
+            if (version >= LEVEL_11) {
+                out.writeBoolean(isNormalizing);
+                pinnedShrinkableKeys.write(out);
+            }
             out.close();
         };
     }
@@ -503,6 +565,7 @@ public final class EffectState {
         outboxes = new GroupOutboxRegistry();
         timers = new DueTimeOrderedSet();
         keys = new DueTimeOrderedSet();
+        shrinkableKeys = new ShrinkableKeyTable();
         received.clear();
         appliedIndex = 0;
     }
@@ -514,7 +577,7 @@ public final class EffectState {
     void restore(InputStream source) throws IOException {
         DataInputStream in = ChunkedSnapshotSection.readFrom(source);
         int version = in.readUnsignedByte();
-        if (version < FIRST_VERSION || version > NORMALIZING) {
+        if (version < FIRST_VERSION || version > LEVEL_11) {
             throw new IOException(
                     "the snapshot's effects have version " + version + ", which is not known here, update this node");
         }
@@ -537,6 +600,10 @@ public final class EffectState {
             read.digests.read(in);
             read.closure = new EffectLogEntry.CloseGroup(in.readLong(), in.readLong());
         }
+        if (version >= LEVEL_11) {
+            read.normalizing = in.readBoolean();
+            read.shrinkableKeys.read(in);
+        }
         if (in.read() >= 0) {
             throw new IOException("bytes follow the end of the snapshot's effects");
         }
@@ -547,6 +614,7 @@ public final class EffectState {
         outboxes = read.outboxes;
         timers = read.timers;
         keys = read.keys;
+        shrinkableKeys = read.shrinkableKeys;
         marks = read.marks;
         digests = read.digests;
         normalizing = read.normalizing;

@@ -49,7 +49,14 @@ public final class HostResourceBudgets {
         this.sessions = new ByteBudget(heapBytes == 0 ? MAX_SESSION_BYTES : Math.min(heapBytes / 8, MAX_SESSION_BYTES));
         long effectBytes = heapBytes == 0 ? MAX_SESSION_BYTES : heapBytes / 4;
         for (EffectBudget budget : EffectBudget.values()) {
-            effects.put(budget, new ByteBudget(budget == EffectBudget.ALL_KEYS ? effectBytes / 2 * 3 : effectBytes));
+            effects.put(
+                    budget,
+                    new ByteBudget(
+                            switch (budget) {
+                                case BACKLOG, TIMERS, UNEXPIRED_KEYS -> effectBytes;
+                                case ALL_KEYS -> effectBytes / 2 * 3;
+                                case SHRINKABLE_KEYS -> effectBytes / 2;
+                            }));
         }
         this.seed = seed;
     }

@@ -29,7 +29,25 @@ class CallFormatsTest {
     void requestsAndRepliesKeepTheirBytes() throws Exception {
         List<Gap> gaps = List.of(new Gap("a", "b", ID, EffectId.NONE, "lost"));
         EffectsStatus status = new EffectsStatus(
-                true, true, List.of(), 1, Duration.ZERO, 2, 3, List.of(), true, true, 4, gaps, 0, 0, 0, 0, 0);
+                true,
+                true,
+                List.of(),
+                1,
+                Duration.ZERO,
+                2,
+                3,
+                List.of(),
+                true,
+                true,
+                4,
+                gaps,
+                0,
+                0,
+                0,
+                0,
+                0,
+                Duration.ZERO,
+                false);
         List<String> lines = List.of(
                 line(
                         "deletion",
@@ -54,7 +72,25 @@ class CallFormatsTest {
     @Test
     void theStatusOfEntitiesKeepsItsBytes() throws Exception {
         EffectsStatus status = new EffectsStatus(
-                true, false, List.of(), 1, Duration.ZERO, 2, 3, List.of(), false, true, 4, List.of(), 5, 6, 0, 0, 0);
+                true,
+                false,
+                List.of(),
+                1,
+                Duration.ZERO,
+                2,
+                3,
+                List.of(),
+                false,
+                true,
+                4,
+                List.of(),
+                5,
+                6,
+                0,
+                0,
+                0,
+                Duration.ZERO,
+                false);
         byte[] fixture = Files.readAllBytes(Path.of("src/test/resources/effects-status-parked"));
         ByteWriter out = new ByteWriter();
         EffectReportCodec.write(status, out);

@@ -17,7 +17,7 @@ class ProposalThrottleTest {
     @Test
     void commandsGoOnAfterAnErrorWhileAnErrorIsReported() {
         EffectMemoryLimits limits = new EffectMemoryLimits(
-                new EffectState(), new MemberConfiguration<>(Codec.int64(), Codec.int64()), Heap.UNKNOWN);
+                new EffectState(), new MemberConfiguration<>(Codec.int64(), Codec.int64()), Heap.UNKNOWN, () -> 0);
         ProposalThrottle throttle = new ProposalThrottle(limits, null, null, new MemberLogger(""));
         List<Object> results = new ArrayList<>();
 

@@ -51,6 +51,8 @@ class EffectFormatsTest {
             new EffectLogEntry.CloseGap("b", ID, new DeliveryReceipt(ID, 4)),
             new EffectLogEntry.CloseGroup(100, 9),
             new EffectLogEntry.StartNormalizing(),
+            new EffectLogEntry.Keyed(0, new byte[] {'k'}, new byte[] {1}, new KeyMemoryBudget(64, 128)),
+            new EffectLogEntry.ShrinkKeys(new KeyMemoryBudget(64, 128)),
             new EffectLogEntry.StartLevel10());
 
     private interface Parser {
@@ -87,6 +89,8 @@ class EffectFormatsTest {
         state.outboxes.resolve("b", 0);
         state.outboxes.add(OutboxQueueId.ofGroup("b"), new PendingEffect(ID, 5, "", MESSAGE));
         state.keys.put(new PendingEffect(ID, 5, "k\u00ff", new byte[9]));
+        state.shrinkableKeys.whole.put(new PendingEffect(ID, 5, "shrunken", new byte[9]));
+        state.shrinkableKeys.fit(new KeyMemoryBudget(0, 64), 0);
         for (int i = 0; i < timers; i++) {
             state.timers.put(new PendingEffect(new EffectId(3, 71, i), i % 7, "t" + i, new byte[i % 100]));
         }
@@ -174,7 +178,9 @@ class EffectFormatsTest {
                 6,
                 0,
                 0,
-                7);
+                7,
+                Duration.ofHours(8),
+                true);
         byte[] deletion =
                 EffectReportCodec.encode(new DeletionReport(true, Map.of("a", status), Map.of("b", "silent")));
         assertThat(EffectReportCodec.decodeDeletion(deletion).dropped()).containsExactly(Map.entry("a", status));

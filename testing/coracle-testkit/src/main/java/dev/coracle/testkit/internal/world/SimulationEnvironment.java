@@ -31,6 +31,8 @@ public final class SimulationEnvironment implements AutoCloseable {
     /** The hosts outside of the cluster under test: those of clients and of other clusters. */
     private final List<SimulatedMachine> outsiders = new ArrayList<>();
 
+    private long skippedMillis;
+
     private Supplier<@Nullable Violation> stepCheck = () -> null;
 
     /**
@@ -68,12 +70,21 @@ public final class SimulationEnvironment implements AutoCloseable {
     public int addHost() {
         int number = hosts.size();
         hosts.add(new SimulatedMachine("10.0.0." + (number + 1) + ":7000", events, random.split()));
+        if (skippedMillis > 0) {
+            hosts.get(number).setCalendar(skippedMillis);
+        }
         return number;
     }
 
     /** Returns how many hosts the cluster under test has. Hosts of clients and of other clusters do not count. */
     public int hosts() {
         return hosts.size();
+    }
+
+    /** Advances the wall clocks of all present and future hosts, without simulating the time in between. */
+    public void skipCalendars(Duration time) {
+        skippedMillis += time.toMillis();
+        hosts.forEach(host -> host.setCalendar(skippedMillis));
     }
 
     /**
