@@ -226,6 +226,10 @@ class CreateAndDeleteTest {
         host.delete("t").join();
         host.create("t", Scripted.TYPE).join();
         host.restart("a").join();
+        until("the wait", () -> problems("a").contains("the recipient was deleted before it could confirm"));
+        assertThat(sender.query("returned").join()).isZero();
+        assertThat(client.gaps().join().gaps()).hasSize(1);
+        client.acceptGaps().join();
         until(
                 "the return",
                 () -> applied(host, "a")
@@ -274,10 +278,9 @@ class CreateAndDeleteTest {
         until("the successor's message", () -> applied(host, "t").equals(List.of("four")));
 
         // This binding is the sender's own, so no operator is needed.
-        host.replica("t").orElseThrow().close();
         long returned = sender.query("returned by t").join();
-        sender.propose("send t - five").join();
         host.delete("t").join();
+        sender.propose("send t - five").join();
         until("the last return", () -> sender.query("returned by t").join() > returned);
     }
 

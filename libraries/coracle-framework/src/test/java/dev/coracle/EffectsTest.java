@@ -345,10 +345,9 @@ class EffectsTest {
     }
 
     @Test
-    void aPlainMachineRaisesItsLevelOnlyWithItsFirstKey() throws Exception {
+    void aPlainMachineKeepsItsFirstKeyAcrossARestart() throws Exception {
         var raft = start(builder("a", new Journal()));
         raft.propose("a").join();
-        assertThat(Files.readString(directory.resolve("a/cluster"))).doesNotContain("lowest-level");
 
         long first = raft.propose("b", Once.key("k")).join();
         until("the switch of a new cluster", () -> raft.effectsStatus().recorded());

@@ -137,7 +137,7 @@ class SingleHostTest {
     @Test
     void hostsAndSingleMembersRefuseEachOther() throws Exception {
         restart(builder -> builder);
-        assertThat(Files.readString(hosts.directory(1).resolve("cluster"))).contains("format=4", "lowest-level=5");
+        assertThat(Files.readString(hosts.directory(1).resolve("cluster"))).contains("format=9", "lowest-level=11");
         try (Raft<Long, Long, Sum> single = single(2).start()) {
             assertThatThrownBy(() -> hosts.alone(3).join(single.raftAddress()).start())
                     .isInstanceOf(StartException.class)

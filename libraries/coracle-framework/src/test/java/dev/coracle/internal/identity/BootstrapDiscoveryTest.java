@@ -28,6 +28,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The interleavings that random runs hardly reach, with scripted answers. The first founder is the one under test. */
 @Timeout(60)
@@ -111,6 +113,14 @@ class BootstrapDiscoveryTest {
         var found =
                 (Outcome.Found) search((address, round) -> empty(address, address.equals(B) ? 9 : Math.min(round, 3)));
         assertThat(found.incarnations()).containsExactly(directory.promisedIncarnation(), 9L, 3L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 11})
+    void aClusterIsFoundedAtTheLowestLevelOfItsFounders(int level) throws Exception {
+        byte[] third = new BootstrapProbeResult.Empty(configuration, C, 3, "", level).encode();
+        var found = (Outcome.Found) search((address, round) -> address.equals(B) ? empty(B, 2) : third);
+        assertThat(found.level()).isEqualTo(level);
     }
 
     @Test

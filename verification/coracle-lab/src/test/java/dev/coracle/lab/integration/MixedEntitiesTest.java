@@ -65,7 +65,7 @@ class MixedEntitiesTest {
     @MethodSource("dev.coracle.server.testing.Released#newest")
     @NeedsReleases
     void eachVersionFinishesTheWorkOfTheOther(Path version) throws Exception {
-        startCluster(version);
+        startCluster(version, false);
         released.perform("stop", addresses.get(1));
         start(current, 2, "", 0);
 
@@ -98,6 +98,14 @@ class MixedEntitiesTest {
         }
     }
 
+    @ParameterizedTest
+    @MethodSource("dev.coracle.server.testing.Released#newest")
+    @NeedsReleases
+    void releasedClientsWorkAtLevel11(Path version) throws Exception {
+        startCluster(version, true);
+        finishWork(createWork());
+    }
+
     /** The two versions take turns to deploy the revisions of {@link Parcels} on one directory. */
     @ParameterizedTest
     @Tag("every-commit")
@@ -113,6 +121,9 @@ class MixedEntitiesTest {
 
     private void deployInTurn(Side first, Side second, String directory) throws Exception {
         String address = addresses.get(0);
+        // A directory that this version founded would not admit the release.
+        released.perform("start", address, directory, "V1");
+        released.perform("stop");
         for (int revision = 1; revision <= 3; revision++) {
             Side side = revision == 2 ? second : first;
             side.perform("start", address, directory, "V" + revision);
@@ -143,14 +154,14 @@ class MixedEntitiesTest {
         }
     }
 
-    /** Starts three hosts on the release. */
-    private void startCluster(Path version) throws Exception {
+    /** Starts three hosts on the release, or on this version. */
+    private void startCluster(Path version, boolean isNew) throws Exception {
         startRelease(version, AccountParticipant.class);
         onBothSides("enable tasks");
         onBothSides("enable index");
-        start(released, 1, "", 0);
-        start(released, 2, addresses.get(0), 0);
-        start(released, 3, addresses.get(0), 0);
+        for (int id = 1; id <= addresses.size(); id++) {
+            start(isNew ? current : released, id, id == 1 ? "" : addresses.get(0), 0);
+        }
         onBothSides("connect", addresses.get(0));
         operator = HostClient.builder()
                 .addresses(addresses)

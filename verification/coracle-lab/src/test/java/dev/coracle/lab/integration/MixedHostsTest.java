@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Hosts of a release and of this version share a cluster. Each version founds it and so leads the catalogue, leads all groups,
+ * Hosts of a release and of this version share a cluster. Each version grows it and so leads the catalogue, leads all groups,
  * sends snapshots to the other, serves the other's clients, continues on its directories, and restores its backups.
  */
 @Tag("long")
@@ -40,6 +40,12 @@ class MixedHostsTest {
 
         void start(String join) throws Exception {
             side.perform("start", address, directory, join);
+        }
+
+        void restartOn(Side next) throws Exception {
+            perform("stop");
+            side = next;
+            start("");
         }
 
         String perform(String verb) throws Exception {
@@ -66,27 +72,31 @@ class MixedHostsTest {
     @Tag("every-commit")
     @MethodSource("dev.coracle.server.testing.Released#newest")
     @NeedsReleases
-    void aMixedClusterWorksWhicheverVersionFoundedIt(Path version) throws Exception {
+    void aMixedClusterWorksWhicheverVersionGrowsIt(Path version) throws Exception {
         process = Released.start(version, HostParticipant.class);
         released = Side.in(process);
         assertThat(released.perform("origin", "")).contains("/" + version.getFileName() + "/");
 
-        runClusterFoundedBy(released);
-        runClusterFoundedBy(current);
+        runClusterGrownBy(released);
+        runClusterGrownBy(current);
     }
 
-    private void runClusterFoundedBy(Side founder) throws Exception {
+    private void runClusterGrownBy(Side grower) throws Exception {
         sum = 0;
-        Seat first = new Seat(founder);
+        Seat first = new Seat(released);
         first.start("");
+        if (grower.equals(current)) {
+            // A cluster that this version founded would not admit the release.
+            first.restartOn(current);
+        }
         seats.add(first);
         for (int i = 0; i < 5; i++) {
             add(first);
         }
         first.perform("snapshot");
         Await.until("the logs are cut", () -> first.perform("has cut its logs").equals("true"));
-        Seat second = join(other(founder), first);
-        join(other(founder), second);
+        Seat second = join(other(grower), first);
+        join(other(grower), second);
 
         assertAllServeUnder(first);
         assertAllServeUnder(second);
@@ -98,9 +108,7 @@ class MixedHostsTest {
         for (int i = 0; i < 2; i++) {
             first.perform("snapshot");
             add(first);
-            first.perform("stop");
-            first.side = other(first.side);
-            first.start("");
+            first.restartOn(other(first.side));
             awaitVoters();
             add(first);
         }
@@ -109,6 +117,14 @@ class MixedHostsTest {
         seats.remove(2).perform("leave");
         awaitVoters();
         add(second);
+        if (grower.equals(current)) {
+            second.restartOn(current);
+            Side.requireLevel11(first.address);
+            awaitVoters();
+            assertAllServeUnder(first);
+            released.perform(
+                    "backup as client", first.address, folder.resolve("backup").toString());
+        }
         while (!seats.isEmpty()) {
             seats.remove(0).perform("stop");
         }

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A release and this version share a cluster that either has founded. Each leads, sends its snapshot to a joiner of the
+ * A release and this version share a cluster that the release has founded. Each leads, sends its snapshot to a joiner of the
  * other, serves the other's clients, continues on the other's directories, and restores the other's backups.
  */
 @Tag("long")
@@ -42,6 +42,12 @@ class MixedVersionsTest {
 
         void start(String join) throws Exception {
             side.perform("start", address, directory.toString(), join);
+        }
+
+        void restartOn(Side next) throws Exception {
+            perform("stop");
+            side = next;
+            start("");
         }
 
         String perform(String verb) throws Exception {
@@ -80,21 +86,25 @@ class MixedVersionsTest {
     @ParameterizedTest
     @MethodSource("mixtures")
     @NeedsReleases
-    void aMixedClusterWorksWhicheverVersionFoundedIt(Path version, Kind kind) throws Exception {
+    void aMixedClusterWorksWhicheverVersionGrowsIt(Path version, Kind kind) throws Exception {
         process = Released.start(version, Participant.class, kind.name());
         try (Participant here = new Participant(kind)) {
             current = here;
             released = Side.in(process);
             assertThat(released.perform("origin", "")).contains("/" + version.getFileName() + "/");
-            runClusterFoundedBy(released);
-            runClusterFoundedBy(current);
+            runClusterGrownBy(released);
+            runClusterGrownBy(current);
         }
     }
 
-    private void runClusterFoundedBy(Side founder) throws Exception {
+    private void runClusterGrownBy(Side grower) throws Exception {
         sum = 0;
-        Seat first = newSeat(founder);
+        Seat first = newSeat(released);
         first.start("");
+        if (grower.equals(current)) {
+            // A cluster that this version founded would not admit the release.
+            first.restartOn(current);
+        }
         seats.add(first);
         Seat second = joinBySnapshot(first, first);
         assertAllServe();
@@ -115,16 +125,31 @@ class MixedVersionsTest {
         for (int i = 0; i < 2; i++) {
             first.perform("snapshot");
             add(first);
-            first.perform("stop");
-            first.side = other(first.side);
-            first.start("");
+            first.restartOn(other(first.side));
             lead(first);
             assertAllServe();
+        }
+        if (grower.equals(current)) {
+            assertServesReleasedClientsAtLevel11();
         }
         // The leader last, so that no election begins.
         while (!seats.isEmpty()) {
             seats.remove(seats.size() - 1).perform("stop");
         }
+    }
+
+    private void assertServesReleasedClientsAtLevel11() throws Exception {
+        for (Seat seat : seats) {
+            if (seat.side.equals(released)) {
+                seat.restartOn(current);
+            }
+        }
+        Side.requireLevel11(seats.get(0).address);
+        lead(seats.get(0));
+        assertAllServe();
+        String backup = folder.resolve("backup").toString();
+        released.perform("backup as operator", seats.get(0).address, backup);
+        assertRestores(current, backup, current);
     }
 
     /** Adds a member of the version that does not lead, when the log no longer has the first commands. */

@@ -1,5 +1,7 @@
 package dev.coracle.lab.integration;
 
+import dev.coracle.ClusterClient;
+import dev.coracle.testsupport.Await;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
@@ -25,6 +27,17 @@ interface Side {
             }
             throw new AssertionError("the release failed at " + List.of(order) + "; its output says why");
         };
+    }
+
+    /** Ends the rollback window of a cluster whose members have just been upgraded. */
+    static void requireLevel11(String address) throws Exception {
+        try (ClusterClient client = ClusterClient.open(List.of(address))) {
+            Await.until(
+                    "the raise",
+                    () -> client.require(11, 0)
+                            .handle((done, failure) -> failure == null)
+                            .join());
+        }
     }
 
     /** Answers each line of input, an order whose words are separated by tabs, and then ends the process. */
