@@ -432,7 +432,8 @@ class HarmfulJobsTest {
                 null);
         first.apply(new Batch(0, crowded, List.of(), List.of(), List.of()), log);
         first.apply(
-                new Letter("a", EntitySchema.of(TYPE).requests().encode(twice), "b", "accounts", "", null, null, 10),
+                new Letter(
+                        "a", EntitySchema.of(TYPE).requests().encode(twice), "b", "accounts", "", null, null, 10, null),
                 log);
         schedule(first, "bob", 3, new Pay("bob", 0));
         runUntil(10);

@@ -103,7 +103,8 @@ class ShardTest {
     }
 
     private Batch decide() {
-        Batch batch = (Batch) shard.decide(ShardAccess.turn(calls, now)).orElse(null);
+        Batch batch = (Batch) shard.decide(ShardAccess.turn(calls, now, 1, storesUntagged ? 10 : 11))
+                .orElse(null);
         return storesUntagged && batch != null ? UntaggedValues.of(batch) : batch;
     }
 

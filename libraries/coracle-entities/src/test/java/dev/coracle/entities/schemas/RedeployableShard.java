@@ -114,6 +114,9 @@ final class RedeployableShard implements EntityShardRouter.Shard {
     /** The level of the data directory, which a successful deployment raises. */
     private int level = 10;
 
+    /** The level that the shard's log requires. */
+    int requiredLevel = 11;
+
     private long term = 1;
 
     /** Whether the leader crashes when it next retries a timer or message as a suspect. */
@@ -295,7 +298,9 @@ final class RedeployableShard implements EntityShardRouter.Shard {
             return;
         }
         for (ShardRequest batch;
-                (batch = machine.decide(ShardAccess.turn(calls, now, term)).orElse(null)) != null; ) {
+                (batch = machine.decide(ShardAccess.turn(calls, now, term, requiredLevel))
+                                .orElse(null))
+                        != null; ) {
             machine.apply(batch, log);
             if (crashesOnSuspect && ((Batch) batch).progress().mark() != null) {
                 crashesOnSuspect = false;

@@ -607,6 +607,7 @@ class SchemaChangesTest {
     /** Released bytes must stay readable: add a file instead of changing this one. */
     @Test
     void theFormatsAreThoseOfTheFixture() throws IOException {
+        shard.requiredLevel = 10;
         one.of("ann").call(new One.BookLater(11), Once.key("k")).join();
         shard.deploy(Two.TYPE);
         shard.removeNotes("layout");

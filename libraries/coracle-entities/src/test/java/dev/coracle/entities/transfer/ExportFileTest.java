@@ -16,6 +16,7 @@ import dev.coracle.entities.Table;
 import dev.coracle.entities.internal.format.ExportImportRequest;
 import dev.coracle.entities.internal.format.ShardFence;
 import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.internal.access.FrameworkAccess;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -202,7 +203,8 @@ class ExportFileTest {
     @Test
     void versionOneOfTheFileAndTheFenceKeepTheirBytes() throws IOException {
         String file = Files.readString(Path.of("src/test/resources/export-1.jsonl"));
-        try (TransferCluster cluster = start(2, WALLETS)) {
+        try (TransferCluster cluster =
+                new TransferCluster(2, 1, 2, host -> FrameworkAccess.get().claimLevel(host, 10), WALLETS)) {
             cluster.load("wallets", file);
             assertThat(cluster.export("wallets")).isEqualTo(file);
         }
@@ -314,7 +316,7 @@ class ExportFileTest {
                 {'kind':'row','key':'b','table':'bookings','rowKey':1,'value':2} | key: "b" has no state
                 {'kind':'row','key':'a','table':'notes','rowKey':1,'value':2}    | rowKey: the type has no "key of notes"
                 {'kind':'timer','key':'a','name':'t','time':'2030-01-01 10:00'}  | time: is "2030-01-01 10:00"
-                {'kind':'header','version':2}                   | version: 2 must be 1
+                {'kind':'header','version':3}                   | version: 3 must be 1 or 2
                 {'kind':'end','items':2}                        | items: is 2, but the file has 1
                 key,cents                                       | is not valid JSON
                 """;

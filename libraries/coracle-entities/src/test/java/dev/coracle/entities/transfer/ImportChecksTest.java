@@ -62,7 +62,8 @@ class ImportChecksTest {
         assertThatThrownBy(() -> cluster.check("wallets", file + "\n"))
                 .hasMessageStartingWith("the file is valid, but wallets is not empty");
         cluster.freeze();
-        assertThat(cluster.export("wallets")).isEqualTo(file);
+        assertThat(cluster.export("wallets").replaceAll(",\"cause\":\"\\w+\"", ""))
+                .isEqualTo(file.replace("\"version\":1", "\"version\":2"));
     }
 
     @Test

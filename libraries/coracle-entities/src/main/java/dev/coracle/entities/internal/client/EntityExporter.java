@@ -9,6 +9,7 @@ import dev.coracle.entities.internal.format.ExportLine;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.ShardFence;
 import dev.coracle.entities.internal.format.ShardRowPage;
+import dev.coracle.entities.internal.format.WorkCause;
 import dev.coracle.entities.internal.json.ExportLineJsonMapper;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -40,6 +41,7 @@ public final class EntityExporter {
     private final ExportImportRequestSender shards;
     private final FreezeCheck freezeCheck;
     private final List<String> listedFailures = new ArrayList<>();
+    private boolean withCauses;
     private long items;
     private long failures;
 
@@ -63,12 +65,13 @@ public final class EntityExporter {
         if (freeze != null) {
             requireCompleteFreeze();
         }
+        withCauses = shards.requiresLevel(WorkCause.LEVEL);
         Status first = statuses.get(0);
         ExportLineJsonMapper json = new ExportLineJsonMapper(first.schemas());
         try (JsonGenerator out = ExportLineJsonMapper.newGenerator(file)) {
             json.write(
                     new ExportLine.Header(
-                            ExportLine.Header.VERSION,
+                            withCauses ? ExportLine.Header.WITH_CAUSES : ExportLine.Header.WITHOUT_CAUSES,
                             shards.type(),
                             freeze == null
                                     ? null
@@ -160,7 +163,9 @@ public final class EntityExporter {
         }
 
         private void request(byte[] cursor) {
-            next = cursor.length == 0 ? null : shards.step(shard, new ExportImportRequest.ExportPage(version, cursor));
+            next = cursor.length == 0
+                    ? null
+                    : shards.step(shard, new ExportImportRequest.ExportPage(version, cursor, withCauses));
         }
 
         void addUnlessFinished(Queue<ShardPages> open) throws IOException {

@@ -1,6 +1,8 @@
 package dev.coracle.entities.internal.client;
 
+import dev.coracle.Codec;
 import dev.coracle.HostClient;
+import dev.coracle.RaftException;
 import dev.coracle.entities.internal.format.ExportImportRequest;
 import dev.coracle.entities.internal.format.ExportImportRequest.Status;
 import dev.coracle.entities.internal.format.ExportImportRequest.Step;
@@ -44,6 +46,22 @@ public record ExportImportRequestSender(String type, EntityShardRouter router) {
     List<Status> statuses() throws IOException {
         return RetriedRequest.awaitAll(
                 router.shards(), shard -> send(shard, new ExportImportRequest.ReadStatus(), Status.CODEC::decode));
+    }
+
+    /** Returns whether any shard requires the level, in which case all hosts have it. */
+    boolean requiresLevel(int level) throws IOException {
+        try {
+            return RetriedRequest.awaitAll(
+                            router.shards(),
+                            shard -> send(shard, new ExportImportRequest.ReadLevel(), Codec.int64()::decode))
+                    .stream()
+                    .anyMatch(required -> required >= level);
+        } catch (IOException e) {
+            if (e.getCause() instanceof RaftException failure && failure.kind() == RaftException.Kind.REFUSED) {
+                return false;
+            }
+            throw e;
+        }
     }
 
     /**

@@ -6,25 +6,33 @@ import dev.coracle.entities.Entities;
 import dev.coracle.entities.Page;
 import dev.coracle.node.text.LogText;
 import java.util.Objects;
-import java.util.regex.Pattern;
 
 /** Validates names, keys and page limits, and makes the application's strings safe for messages and logs. */
 public final class EntityStringValidator {
     public static final int MAX_KEY_BYTES = 256;
     public static final int MAX_REASON_CHARS = 500;
 
-    /** The pattern of valid names. The names of Raft groups and topics follow the same pattern. */
-    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,99}");
-
     private EntityStringValidator() {}
 
     public static String name(String field, String name) {
-        if (!NAME.matcher(name).matches()) {
+        if (!isName(name)) {
             throw new IllegalArgumentException(
                     field + ": " + quoted(name)
                             + " must have 1 to 100 ASCII letters, digits, dots, hyphens and underscores, and begin with a letter or digit");
         }
         return name;
+    }
+
+    /** Follows the rule for the names of groups and topics. A regular expression is too slow for every message. */
+    private static boolean isName(String name) {
+        for (int i = 0; i < name.length(); i++) {
+            char c = name.charAt(i);
+            boolean isPunctuation = c == '.' || c == '_' || c == '-';
+            if (isPunctuation ? i == 0 : c >= 0x80 || !Character.isLetterOrDigit(c)) {
+                return false;
+            }
+        }
+        return !name.isEmpty() && name.length() <= 100;
     }
 
     public static String entityKey(String key) {

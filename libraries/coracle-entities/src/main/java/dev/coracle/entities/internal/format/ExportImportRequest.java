@@ -14,6 +14,9 @@ public sealed interface ExportImportRequest extends ShardRequest {
     /** A request for the shard's {@link Status}. */
     record ReadStatus() implements ExportImportRequest {}
 
+    /** A request for the level that the shard requires, as an {@code int64}. A leader below level 11 refuses it. */
+    record ReadLevel() implements ExportImportRequest {}
+
     /**
      * A request to set the shard's freeze and import status to {@code next} if it currently equals {@code expected}.
      * The response is empty.
@@ -24,8 +27,12 @@ public sealed interface ExportImportRequest extends ShardRequest {
         }
     }
 
-    /** A request for the next page of a shard's export, starting at {@code cursor}. The response is a {@link Step}. */
-    record ExportPage(long version, byte[] cursor) implements ExportImportRequest {}
+    /**
+     * A request for the next page of a shard's export, starting at {@code cursor}. The response is a {@link Step}.
+     *
+     * @param withCauses whether to export causes, which clients and leaders below level 11 cannot decode
+     */
+    record ExportPage(long version, byte[] cursor, boolean withCauses) implements ExportImportRequest {}
 
     /**
      * A request for the first page of one entity's exported data, such as its state and rows. The response is a

@@ -24,7 +24,8 @@ public sealed interface ExportLine {
      */
     record Header(int version, String type, @Nullable Frozen frozen, List<String> paused, Map<String, byte[]> schemas)
             implements ExportLine {
-        public static final int VERSION = 1;
+        public static final int WITHOUT_CAUSES = 1;
+        public static final int WITH_CAUSES = 2;
 
         public Header {
             require("type", type);
@@ -77,15 +78,18 @@ public sealed interface ExportLine {
         }
     }
 
+    /** A pending timer. {@code cause} is its stored {@link WorkCause} or its origin, in hexadecimal. */
     record Timer(
             String key,
             String name,
             Instant time,
             byte[] command,
-            @Nullable Parking parked) implements Item {
+            @Nullable Parking parked,
+            @Nullable String cause) implements Item {
         public Timer {
             EntityStringValidator.checkKey("name", require("name", name), 1);
             require("time", time);
+            checkCause(cause, true);
             require("command", command);
         }
     }
@@ -150,11 +154,13 @@ public sealed interface ExportLine {
             byte @Nullable [] refund,
             @Nullable Refused refundReason,
             int doublings,
-            @Nullable Parking parked)
+            @Nullable Parking parked,
+            @Nullable String cause)
             implements Item {
         public Message {
             EntityStringValidator.checkKey("from", require("from", from), 1);
             require("fromType", fromType);
+            checkCause(cause, false);
             require("command", command);
         }
     }
@@ -210,6 +216,18 @@ public sealed interface ExportLine {
             throw new IllegalArgumentException(field + ": is missing");
         }
         return value;
+    }
+
+    private static void checkCause(@Nullable String cause, boolean mayBeOrigin) {
+        if (cause == null) {
+            return;
+        }
+        boolean isOrigin = mayBeOrigin && cause.length() == 2 * WorkCause.ORIGIN_BYTES;
+        if ((!isOrigin && cause.length() != 2 * WorkCause.HASH_BYTES)
+                || !cause.chars().allMatch(HexFormat::isHexDigit)) {
+            throw new IllegalArgumentException("cause: " + EntityStringValidator.quoted(cause)
+                    + " is damaged; use the value that was exported, or remove the field");
+        }
     }
 
     private static void requireHex(String field, String value) {

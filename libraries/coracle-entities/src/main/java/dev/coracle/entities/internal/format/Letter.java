@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  *     null
  * @param doublings how many times the number of messages has doubled along the chain of messages that caused this one;
  *     used to limit fan-out
+ * @param cause the stored {@link WorkCause}, or null if the message was sent below level 11
  */
 public record Letter(
         String to,
@@ -25,7 +26,8 @@ public record Letter(
         String fromShards,
         byte @Nullable [] refund,
         @Nullable RequestFailureReason reason,
-        int doublings)
+        int doublings,
+        byte @Nullable [] cause)
         implements ShardRequest {
     /**
      * The maximum encoded size of a message between entities. It is below the general limit for messages, because a
@@ -44,7 +46,7 @@ public record Letter(
         }
     }
 
-    /** Creates a message that was not caused by a fan-out of other messages, so its {@code doublings} count is 0. */
+    /** Creates a message without doublings and without a cause. */
     public Letter(
             String to,
             byte[] command,
@@ -53,7 +55,7 @@ public record Letter(
             String fromShards,
             byte @Nullable [] refund,
             @Nullable RequestFailureReason reason) {
-        this(to, command, from, fromType, fromShards, refund, reason, 0);
+        this(to, command, from, fromType, fromShards, refund, reason, 0, null);
     }
 
     /** Returns the commands that belong to the recipient's type, which may include the compensating command. */
@@ -62,7 +64,19 @@ public record Letter(
     }
 
     public Letter withDoublings(int count) {
-        return new Letter(to, command, from, fromType, fromShards, refund, reason, count);
+        return new Letter(to, command, from, fromType, fromShards, refund, reason, count, cause);
+    }
+
+    /**
+     * Returns the bytes that the cause adds to a new message, which count toward no limit. They include its size, and
+     * one byte for each empty component before it.
+     */
+    public int causeBytes() {
+        return cause == null ? 0 : cause.length + (refund == null ? 4 : 3);
+    }
+
+    public Letter withCause(byte[] stored) {
+        return new Letter(to, command, from, fromType, fromShards, refund, reason, doublings, stored);
     }
 
     /**
@@ -70,6 +84,7 @@ public record Letter(
      * such command. {@code type} is the type of the entity that refused this message.
      */
     public Optional<Letter> returned(String type, RequestFailureReason why) {
-        return Optional.ofNullable(refund).map(bytes -> new Letter(from, bytes, to, type, "", null, why, doublings));
+        return Optional.ofNullable(refund)
+                .map(bytes -> new Letter(from, bytes, to, type, "", null, why, doublings, cause));
     }
 }

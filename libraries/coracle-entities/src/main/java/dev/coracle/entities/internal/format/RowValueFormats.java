@@ -23,7 +23,16 @@ public final class RowValueFormats {
      */
     public record State(long incarnation, byte[] value) {}
 
-    public record Timer(long timeMillis, long id, byte[] command) {}
+    /**
+     * A pending timer.
+     *
+     * @param cause the stored {@link WorkCause}, or null if a call scheduled the timer, or the level was below 11
+     */
+    public record Timer(long timeMillis, long id, byte[] command, byte @Nullable [] cause) {
+        public Timer withCommand(byte[] converted) {
+            return new Timer(timeMillis, id, converted, cause);
+        }
+    }
 
     /**
      * The stored outcome of a command that had an idempotency key.

@@ -39,6 +39,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ExportLineJsonMapper {
     private static final ValueSchema LINES = ValueSchema.of(DeclaredSchemaChanges.NONE.typeOf(ExportLine.class));
+    private static final List<String> VERSIONS =
+            List.of("" + ExportLine.Header.WITHOUT_CAUSES, "" + ExportLine.Header.WITH_CAUSES);
     private static final JsonFactory JSON = JsonFactory.builder()
             .disable(StreamWriteFeature.AUTO_CLOSE_TARGET)
             .build()
@@ -190,9 +192,9 @@ public final class ExportLineJsonMapper {
             throw new IllegalArgumentException("kind: " + EntityStringValidator.quoted(name.toString())
                     + " is not known; use state, row or timer, or a newer release");
         }
-        if (name.equals("header") && !String.valueOf(object.get("version")).equals("" + ExportLine.Header.VERSION)) {
+        if (name.equals("header") && !VERSIONS.contains(String.valueOf(object.get("version")))) {
             throw new IllegalArgumentException("version: " + object.get("version") + " must be "
-                    + ExportLine.Header.VERSION + "; import the file with the release that exported it");
+                    + String.join(" or ", VERSIONS) + "; import the file with the release that exported it");
         }
         List<@Nullable Object> components = new ArrayList<>();
         for (SchemaTypeNode.Field field : kind.type.fields) {

@@ -25,6 +25,7 @@ record PendingTimerOrMessage(
         byte[] command,
         @Nullable Letter letter,
         byte @Nullable [] timerRow,
+        RowValueFormats.@Nullable Timer timer,
         RowValueFormats.@Nullable Parked parked) {
     /** The queues of pending timers and messages. The leader takes items from them round-robin. */
     enum Lane {
@@ -36,7 +37,8 @@ record PendingTimerOrMessage(
     }
 
     static PendingTimerOrMessage of(byte[] row, long id, Letter letter) {
-        return new PendingTimerOrMessage(row, id, Long.MIN_VALUE, letter.to(), letter.command(), letter, null, null);
+        return new PendingTimerOrMessage(
+                row, id, Long.MIN_VALUE, letter.to(), letter.command(), letter, null, null, null);
     }
 
     Lane lane() {

@@ -173,10 +173,7 @@ final class SchemaMigrationStep {
                     role,
                     command == null ? null : command.schema(),
                     () -> schemas.encodeTimer(schemas.decodeRequest(timer.command())),
-                    next -> batch.rows.put(
-                            row,
-                            RowValueFormats.TIMER.encode(
-                                    new RowValueFormats.Timer(timer.timeMillis(), timer.id(), next))));
+                    next -> batch.rows.put(row, RowValueFormats.TIMER.encode(timer.withCommand(next))));
             return;
         }
         String stored = RowKeys.tableOf(row);

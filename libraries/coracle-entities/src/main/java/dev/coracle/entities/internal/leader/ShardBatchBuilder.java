@@ -86,8 +86,7 @@ public final class ShardBatchBuilder {
      */
     public Optional<ShardRequest> next(
             ShardMetadata metadata, DecidingStateMachine.Turn<ShardRequest, ShardResponse> turn) {
-        UncommittedBatchState batch =
-                new UncommittedBatchState(applied, metadata, turn.now().toEpochMilli());
+        UncommittedBatchState batch = new UncommittedBatchState(applied, metadata, turn);
         if (!recorder.isRecorded()) {
             recorder.advance(batch, metadata.hasStoredValues(), turn);
             return batch.bytes() > 0 ? Optional.of(batch.toBatch()) : Optional.empty();

@@ -1,5 +1,6 @@
 package dev.coracle.entities.internal.leader;
 
+import dev.coracle.Codec;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.ExportImportRequest;
 import dev.coracle.entities.internal.format.Letter;
@@ -46,12 +47,14 @@ record ShardExportImportHandler(ShardSchemas schemas, UncommittedBatchState batc
         if (request instanceof ExportImportRequest.SetFence change) {
             setFence(change.expected(), change.next());
             return new byte[0];
+        } else if (request instanceof ExportImportRequest.ReadLevel) {
+            return Codec.int64().encode((long) turn.requiredLevel());
         } else if (request instanceof ExportImportRequest.ExportPage page) {
             requireVersion(page.version());
-            step = new ShardExporter(schemas, batch).page(page.cursor(), turn);
+            step = new ShardExporter(schemas, batch, page.withCauses()).page(page.cursor(), turn);
         } else if (request instanceof ExportImportRequest.ShowEntity show) {
             requireVersion(show.version());
-            step = new ShardExporter(schemas, batch).show(show.key());
+            step = new ShardExporter(schemas, batch, false).show(show.key());
         } else if (request instanceof ExportImportRequest.ClearImport clear) {
             step = importer(clear.runId()).clear(clear.cursor());
         } else if (request instanceof ExportImportRequest.ImportItems items) {
@@ -124,7 +127,7 @@ record ShardExportImportHandler(ShardSchemas schemas, UncommittedBatchState batc
         if (first == null) {
             return false;
         }
-        Letter letter = RowValueFormats.LETTER.decode(first.value());
+        Letter letter = batch.withCause(first.row(), RowValueFormats.LETTER.decode(first.value()));
         batch.inbox.remove(first.row());
         if (letter.reason() != null && batch.blockedMessages.exists(letter.to())) {
             // Store the compensating command outside the entity's queue, where a failing message could block it

@@ -58,6 +58,7 @@ final class ShardExporter {
 
     private final ShardSchemas schemas;
     private final UncommittedBatchState batch;
+    private final boolean withCauses;
     private final boolean hasCurrentUntaggedCommands;
     private final List<ShardRowPage.Item> items = new ArrayList<>();
 
@@ -70,9 +71,10 @@ final class ShardExporter {
     private byte[] sortKey = {};
     private long bytes;
 
-    ShardExporter(ShardSchemas schemas, UncommittedBatchState batch) {
+    ShardExporter(ShardSchemas schemas, UncommittedBatchState batch, boolean withCauses) {
         this.schemas = schemas;
         this.batch = batch;
+        this.withCauses = withCauses;
         hasCurrentUntaggedCommands = schemas.recorded().hasCurrentUntaggedCommands();
     }
 
@@ -162,12 +164,15 @@ final class ShardExporter {
                 RowValueFormats.Parked parked = RowValueFormats.PARKED.decode(value);
                 Letter letter = parked.letter();
                 if (letter != null) {
-                    add(letter.to(), "the parked message " + RowKeys.workIdOf(row), () -> message(letter, parked));
+                    add(
+                            letter.to(),
+                            "the parked message " + RowKeys.workIdOf(row),
+                            () -> message(batch.withCause(row, letter), parked));
                 }
             }
             default -> {
                 Letter letter = RowValueFormats.LETTER.decode(value);
-                add(letter.to(), "a waiting message", () -> message(letter, null));
+                add(letter.to(), "a waiting message", () -> message(batch.withCause(row, letter), null));
             }
         }
         return null;
@@ -266,7 +271,12 @@ final class ShardExporter {
                     key,
                     "the timer " + name,
                     () -> new ExportLine.Timer(
-                            key, name, Instant.ofEpochMilli(timer.timeMillis()), command(timer.command()), parked));
+                            key,
+                            name,
+                            Instant.ofEpochMilli(timer.timeMillis()),
+                            command(timer.command()),
+                            parked,
+                            cause(batch.causeOf(row.row(), timer))));
             return;
         }
         TableSchema<?, ?> listed = schemas.type.tableNamed(table);
@@ -347,7 +357,12 @@ final class ShardExporter {
                 refund,
                 ExportLine.Refused.of(letter.reason()),
                 letter.doublings(),
-                parking(parked));
+                parking(parked),
+                cause(letter.cause()));
+    }
+
+    private @Nullable String cause(byte @Nullable [] stored) {
+        return withCauses && stored != null ? HexFormat.of().formatHex(stored) : null;
     }
 
     /**

@@ -13,6 +13,7 @@ import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import dev.coracle.entities.internal.format.ShardFence;
 import dev.coracle.entities.internal.format.ShardRowPage;
 import dev.coracle.entities.internal.format.StoredTask;
+import dev.coracle.entities.internal.format.WorkCause;
 import dev.coracle.entities.internal.schema.SchemaVersion;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.TableSchema;
@@ -202,7 +203,7 @@ final class ShardImporter {
                         schemas.decodeRequest(schemas.requireImportable(schemas.own.requests, timer.command()))));
         byte[] row = unused(timer, RowKeys.with(RowKeys.timers(timer.key(), incarnationOf(timer)), timer.name()));
         long id = batch.nextId();
-        batch.timers.put(row, new RowValueFormats.Timer(millisOf(timer.time()), id, command));
+        batch.timers.put(row, new RowValueFormats.Timer(millisOf(timer.time()), id, command, causeOf(timer.cause())));
         if (timer.parked() != null) {
             batch.timerIndex.remove(millisOf(timer.time()), id);
             park(new ParkedJobId(timer.key(), id), timer.parked(), null, row);
@@ -289,7 +290,8 @@ final class ShardImporter {
                 Objects.requireNonNullElse(message.fromShards(), ""),
                 refund,
                 ExportLine.Refused.toProblem(message.refundReason()),
-                message.doublings());
+                message.doublings(),
+                causeOf(message.cause()));
         for (byte[] command : letter.commandsOf(schemas.own.typeName)) {
             convert("command or refund", () -> schemas.requireImportable(schemas.own.requests, command));
         }
@@ -300,6 +302,14 @@ final class ShardImporter {
         } else {
             batch.blockedMessages.setAside(letter);
         }
+    }
+
+    private byte @Nullable [] causeOf(@Nullable String exported) {
+        if (exported != null && !batch.storesCauses) {
+            throw new IllegalArgumentException("cause: needs level " + WorkCause.LEVEL
+                    + ". Run `coracle cluster require --level " + WorkCause.LEVEL + "`, or import into a new cluster");
+        }
+        return exported == null ? null : HexFormat.of().parseHex(exported);
     }
 
     private byte[] withInlineSchema(byte[] command) {

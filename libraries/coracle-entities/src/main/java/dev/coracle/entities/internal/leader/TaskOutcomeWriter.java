@@ -5,6 +5,7 @@ import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.StoredTask;
+import dev.coracle.entities.internal.format.WorkCause;
 import dev.coracle.entities.internal.leader.RunningTaskAttempt.Outcome.Kind;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.TaskDefinition;
@@ -73,7 +74,7 @@ final class TaskOutcomeWriter {
                     group,
                     suspended.reason());
         } else if (outcome.failure() == null) {
-            finish(attempt.row, outcome.command(), batch);
+            finish(attempt.row, task, outcome.command(), batch);
         } else if (outcome.kind() == Kind.TOO_LARGE
                 || (outcome.kind() == Kind.FAILED
                         && (task.countedFailures() + 1 >= attempt.type.maxAttempts()
@@ -131,15 +132,17 @@ final class TaskOutcomeWriter {
         if (fallback == null) {
             batch.tasks.put(attempt.row, task.withAttempts(StoredTask.GIVEN_UP, task.countedFailures() + 1, reason));
         } else {
-            finish(attempt.row, fallback, batch);
+            finish(attempt.row, task, fallback, batch);
         }
     }
 
-    private static void finish(byte[] row, byte @Nullable [] command, UncommittedBatchState batch) {
+    private static void finish(byte[] row, StoredTask task, byte @Nullable [] command, UncommittedBatchState batch) {
         batch.tasks.remove(row);
         if (command != null) {
+            byte[] cause = batch.storesCauses ? WorkCause.forOutcome(task) : null;
             batch.timers.put(
-                    RowKeys.resultTimerOf(row), new RowValueFormats.Timer(batch.nowMillis, batch.nextId(), command));
+                    RowKeys.resultTimerOf(row),
+                    new RowValueFormats.Timer(batch.nowMillis, batch.nextId(), command, cause));
         }
     }
 

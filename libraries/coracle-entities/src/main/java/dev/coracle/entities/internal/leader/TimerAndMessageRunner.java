@@ -3,12 +3,13 @@ package dev.coracle.entities.internal.leader;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.RequestFailureReason;
+import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.ShardCountersAndCursors;
+import dev.coracle.entities.internal.format.WorkCause;
 import dev.coracle.entities.internal.rule.CommandChangeBuffer;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
 import dev.coracle.internal.extension.DecidingStateMachine;
-import java.util.HexFormat;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -168,7 +169,6 @@ record TimerAndMessageRunner(
 
     private Outcome maybeRun(PendingTimerOrMessage job) {
         CommandChangeBuffer changes = new CommandChangeBuffer(batch);
-        byte[] timerRow = job.timerRow();
         RequestFailureReason problem = handlers.run(
                         new EntityHandlerRunner.Order(
                                 job.key(),
@@ -177,7 +177,7 @@ record TimerAndMessageRunner(
                                 false,
                                 job.refundReason(),
                                 turn::requiredApplicationVersion,
-                                timerRow == null ? null : () -> identityOf(timerRow)),
+                                () -> causeOf(job)),
                         changes)
                 .problem();
         Class<?> service = changes.scope.awaitedService();
@@ -202,13 +202,18 @@ record TimerAndMessageRunner(
         return Outcome.FINISHED;
     }
 
-    /**
-     * Identifies a timer among those of all clusters. Its ID is not enough, because a restored shard assigns the lost IDs
-     * again. The due time comes from the timer's own row, because that of a parked job is the time of its retry.
-     */
-    private String identityOf(byte[] timerRow) {
-        PendingTimerOrMessage timer = Objects.requireNonNull(jobs.at(timerRow));
-        return turn.source() + "/" + HexFormat.of().formatHex(timerRow) + "/" + timer.id() + "/" + timer.dueMillis();
+    /** Returns null for a message without a cause. */
+    private @Nullable WorkCause causeOf(PendingTimerOrMessage job) {
+        Letter letter = job.letter();
+        if (letter != null) {
+            return letter.cause() == null ? null : WorkCause.ofMessage(handlers.ownShards, letter, letter.cause());
+        }
+        byte[] row = Objects.requireNonNull(job.timerRow());
+        return WorkCause.ofTimer(
+                handlers.ownShards,
+                job.key(),
+                RowKeys.nameOfTimer(row),
+                batch.causeOf(row, Objects.requireNonNull(job.timer())));
     }
 
     private boolean maybeRefuse(PendingTimerOrMessage job, RequestFailureReason reason) {

@@ -12,6 +12,7 @@ import dev.coracle.entities.internal.work.UncommittedBatchState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Buffers the row changes, timers, events and messages of one command, until {@link #commit} adds them to the leader's
@@ -65,12 +66,12 @@ public final class CommandChangeBuffer {
         charge(0);
     }
 
-    void schedule(byte[] row, long timeMillis, byte[] command) {
+    void schedule(byte[] row, long timeMillis, byte[] command, byte @Nullable [] cause) {
         tagBytes += SchemaTaggedValue.ID_TAG_BYTES;
         addStep(
                 row,
                 command.length,
-                () -> batch.timers.put(row, new RowValueFormats.Timer(timeMillis, batch.nextId(), command)));
+                () -> batch.timers.put(row, new RowValueFormats.Timer(timeMillis, batch.nextId(), command, cause)));
     }
 
     void cancel(byte[] row) {

@@ -12,6 +12,7 @@ import dev.coracle.entities.internal.format.RequestFailureReason;
 import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
+import dev.coracle.entities.internal.format.WorkCause;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.ShardSchemas;
@@ -41,7 +42,7 @@ public final class EntityHandlerRunner<S> {
      * An encoded command that is to be run on the entity with the given key.
      *
      * @param hasCaller false if the command comes from a timer or a message, because its result is then discarded
-     * @param timer supplies a text that identifies the command's timer, also after a restore; null for other commands
+     * @param cause supplies the command's cause, or null if it has none, as in a call
      */
     public record Order(
             String key,
@@ -50,14 +51,16 @@ public final class EntityHandlerRunner<S> {
             boolean keepsResult,
             @Nullable RequestFailureReason refundReason,
             IntSupplier requiredVersion,
-            @Nullable Supplier<String> timer) {}
+            Supplier<@Nullable WorkCause> cause) {}
+
+    /** The name of the shard set. */
+    public final String ownShards;
 
     private final EntitySchema<S> schema;
     private final ShardSchemas schemas;
     private final ServiceAndTaskHandlerRegistry services;
     private final Supplier<UUID> uniqueIds;
     private final String group;
-    private final String ownShards;
     private long failures;
 
     public EntityHandlerRunner(

@@ -37,9 +37,16 @@ public final class EntityTimerStore {
     public void remove(byte[] row) {
         RowValueFormats.Timer timer = rows.get(row, RowValueFormats.TIMER);
         if (timer != null) {
-            rows.delete(row);
-            count--;
-            index.remove(timer.timeMillis(), timer.id());
+            remove(row, timer);
+        }
+    }
+
+    /** Removes a timer that the caller has just read. */
+    public void remove(byte[] row, RowValueFormats.Timer timer) {
+        rows.delete(row);
+        count--;
+        index.remove(timer.timeMillis(), timer.id());
+        if (parking.count > 0) {
             parking.remove(new ParkedJobId(RowKeys.entityOf(row), timer.id()));
         }
     }

@@ -1,14 +1,17 @@
 package dev.coracle.entities.internal.work;
 
 import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.ShardCountersAndCursors;
 import dev.coracle.entities.internal.format.ShardFence;
 import dev.coracle.entities.internal.format.ShardMetadata;
+import dev.coracle.entities.internal.format.WorkCause;
 import dev.coracle.entities.internal.rows.RecentRowCache;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.rows.UncommittedRowOverlay;
+import dev.coracle.internal.extension.DecidingStateMachine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -28,6 +31,7 @@ public final class UncommittedBatchState {
     public final EntityTaskStore tasks;
     public final ExpiredRowSweeper sweeper;
     public final long nowMillis;
+    public final boolean storesCauses;
     public ShardCountersAndCursors.@Nullable Mark mark;
     public ShardFence fence;
     public final List<ShardCountersAndCursors.Suspicion> suspicions;
@@ -42,13 +46,16 @@ public final class UncommittedBatchState {
     public final DueTimeIndex pausedIndex;
 
     private final ShardMetadata metadata;
+    private final DecidingStateMachine.Turn<?, ?> turn;
     private final DueTimeIndex choreIndex;
     private long lastId;
 
-    public UncommittedBatchState(RowSource applied, ShardMetadata metadata, long nowMillis) {
+    public UncommittedBatchState(RowSource applied, ShardMetadata metadata, DecidingStateMachine.Turn<?, ?> turn) {
         ShardCountersAndCursors before = metadata.progress();
         this.metadata = metadata;
-        this.nowMillis = nowMillis;
+        this.turn = turn;
+        nowMillis = turn.now().toEpochMilli();
+        storesCauses = turn.requiredLevel() >= WorkCause.LEVEL;
         lastId = before.lastId();
         mark = before.mark();
         fence = metadata.fence();
@@ -85,7 +92,22 @@ public final class UncommittedBatchState {
 
     /** Returns a separate batch without any rows, for changes that are never committed. */
     public UncommittedBatchState scratch() {
-        return new UncommittedBatchState(RowSource.EMPTY, metadata, nowMillis);
+        return new UncommittedBatchState(RowSource.EMPTY, metadata, turn);
+    }
+
+    /** Returns the stored cause of a timer, or its origin. */
+    public byte[] causeOf(byte[] row, RowValueFormats.Timer timer) {
+        return timer.cause() != null ? timer.cause() : WorkCause.originOf(turn.source(), row, timer);
+    }
+
+    /**
+     * Gives a cause to a message from before level 11. Call it before you move a message, because only the row in which
+     * the message waited is the same after a restore.
+     */
+    public Letter withCause(byte[] row, Letter letter) {
+        return storesCauses && letter.cause() == null
+                ? letter.withCause(WorkCause.forWaitingMessage(turn.source(), row, letter))
+                : letter;
     }
 
     public long nextId() {

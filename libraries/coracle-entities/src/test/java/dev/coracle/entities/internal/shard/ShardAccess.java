@@ -34,14 +34,20 @@ public final class ShardAccess {
     }
 
     public static TestShardBatchContext turn(Queue<TestShardBatchContext.LocalCall> calls, Instant now) {
-        return turn(calls, now, 1);
+        return turn(calls, now, 1, 11);
     }
 
-    public static TestShardBatchContext turn(Queue<TestShardBatchContext.LocalCall> calls, Instant now, long term) {
+    public static TestShardBatchContext turn(
+            Queue<TestShardBatchContext.LocalCall> calls, Instant now, long term, int level) {
         return new TestShardBatchContext(calls, now, 0) {
             @Override
             public long term() {
                 return term;
+            }
+
+            @Override
+            public int requiredLevel() {
+                return level;
             }
         };
     }

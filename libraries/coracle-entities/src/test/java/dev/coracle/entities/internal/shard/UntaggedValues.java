@@ -42,7 +42,7 @@ public final class UntaggedValues {
         if (key[0] == RowKeys.OWNED && RowKeys.isTimer(key)) {
             var timer = RowValueFormats.TIMER.decode(value);
             return RowValueFormats.TIMER.encode(
-                    new RowValueFormats.Timer(timer.timeMillis(), timer.id(), of(timer.command())));
+                    new RowValueFormats.Timer(timer.timeMillis(), timer.id(), of(timer.command()), null));
         }
         return key[0] == RowKeys.OWNED ? of(value) : value;
     }
@@ -56,7 +56,8 @@ public final class UntaggedValues {
                 letter.fromShards(),
                 letter.refund() == null ? null : of(letter.refund()),
                 letter.reason(),
-                letter.doublings());
+                letter.doublings(),
+                null);
     }
 
     private static byte[] of(byte[] value) {
