@@ -33,6 +33,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -115,7 +116,8 @@ public final class EntityBank implements ApplicationUnderTest {
                 audit,
                 life,
                 new AtomicLong(),
-                new AtomicLong());
+                new AtomicLong(),
+                new AtomicInteger());
         TaskProvider provider = new TaskProvider(audit, chance, timers);
         EntityHost.of(host)
                 .service(Integer.class, fee)

@@ -144,6 +144,18 @@ public class EntityBugsTest {
                     "environment::uniqueId",
                     "java.util.stream.LongStream.iterate(0, n -> n + 1).mapToObj(n -> new java.util.UUID(group.hashCode(), n)).iterator()::next"),
             bug(
+                    "all messages of calls have one cause",
+                    Promise.TASK_KEYS,
+                    "rule/ChangeRecordingEntity",
+                    "WorkCause.bytesOf(uniqueIds.get())",
+                    "new byte[16]"),
+            bug(
+                    "a task's outcome has no cause",
+                    Promise.REPEATED_KEYS,
+                    "leader/TaskOutcomeWriter",
+                    "batch.storesCauses",
+                    "false"),
+            bug(
                     "a canceled task goes on",
                     Promise.TASK_RESULTS,
                     "rule/CommandChangeBuffer",
@@ -247,6 +259,8 @@ public class EntityBugsTest {
             Promise.RESTORES,
             AdminOperationType.RESTORE_COPY,
             Promise.TASK_RELEASE,
+            AdminOperationType.RESTORE_ALL,
+            Promise.REPEATED_KEYS,
             AdminOperationType.RESTORE_ALL,
             Promise.DELETIONS,
             AdminOperationType.DELETE);

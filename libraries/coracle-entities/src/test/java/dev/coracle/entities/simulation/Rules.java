@@ -9,6 +9,8 @@ import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.scenarios.operations.ApplicationRelease;
 import java.time.Instant;
 import java.util.Random;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -18,6 +20,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * @param fanOut the most messages that a call sends at once
  * @param messages counts the runs of messages that have returned
  * @param drops counts the refusals of messages that have no compensating command
+ * @param level the level of the current turn
  */
 record Rules(
         ApplicationRelease release,
@@ -28,11 +31,13 @@ record Rules(
         Audit audit,
         Life life,
         AtomicLong messages,
-        AtomicLong drops) {
+        AtomicLong drops,
+        AtomicInteger level) {
     /** Set while a leader decides, so a rule that runs anywhere else throws. */
     static final ThreadLocal<Rules> CURRENT = new ThreadLocal<>();
 
     private static final int TASK_NAMES = 3;
+    private static final String FOLLOW_UP = "follow-up";
 
     static final String UNWANTED = "unwanted";
     static final String BUG = "a bug of the rule";
@@ -50,18 +55,22 @@ record Rules(
                 "%s sees a version that its host lacks",
                 run);
         audit.require(account.service(Integer.class) == fee, Promise.FREE_RULES, "%s has another host's service", run);
+        boolean isCall = step.kind() == Step.Kind.CALL;
+        run.lineage = (isCall ? new Lineage("run " + run.id, true) : audit.tasks.lineageOf(step)).in(life, level.get());
+        // Most runs of one lineage start the same work, so that a restored shard repeats whole chains.
+        Rules actions = isCall || random.nextInt(4) == 0 ? this : seededBy(run.lineage);
         try {
             String seen = look(run, account);
             book(run, account);
             if (step.bug() == 0) {
-                changeTasks(run, account);
+                actions.changeTasks(run, account);
                 if (step.kind() == Step.Kind.CALL && step.depth() > 0 && audit.lacksCards()) {
                     // Random messages would rarely meet the short time in which shards are deleted.
                     String card = Account.keysOf(Account.CARDS).get(0);
                     send(run, account, card, next(run, Step.Kind.MESSAGE), true);
                 }
-                for (int actions = random.nextInt(4); actions > 0 && account.exists(); actions--) {
-                    act(run, account);
+                for (int left = actions.random.nextInt(4); left > 0 && account.exists(); left--) {
+                    actions.act(run, account);
                 }
                 look(run, account);
                 run.hasSucceeded = end(run, account, seen);
@@ -84,6 +93,11 @@ record Rules(
             }
             throw refusal;
         }
+    }
+
+    private Rules seededBy(Lineage lineage) {
+        Random seeded = new Random(new SplittableRandom(lineage.path().hashCode()).nextLong());
+        return new Rules(release, fee, fanOut, tickMillis, seeded, audit, life, messages, drops, level);
     }
 
     private String look(Run run, Entity<Account> account) {
@@ -117,20 +131,27 @@ record Rules(
     /** Starts up to three tasks, which exceeds a host's limit, or cancels one. There are few names, so tasks are replaced. */
     private void changeTasks(Run run, Entity<Account> account) {
         int choice = random.nextInt(10);
-        if (choice == 0 && run.step.depth() > 0) {
+        if (run.step.kind() == Step.Kind.RESULT && !run.lineage.path().contains(FOLLOW_UP)) {
+            // Random tasks would rarely follow the same result before and after a restore.
+            start(run, account, FOLLOW_UP, Account.CHARGE);
+        } else if (choice == 0 && run.step.depth() > 0) {
             Task<Account, Long> type = random.nextBoolean() ? Account.CHARGE : Account.NOTIFY;
             for (int left = random.nextInt(3); left >= 0; left--) {
-                String name = "j" + random.nextInt(TASK_NAMES);
-                long task = audit.nextId();
-                account.start(name, type, task);
-                run.tasks.add(task);
-                run.script.add(model -> model.tasks.put(name, Step.resultOf(task)));
+                start(run, account, "j" + random.nextInt(TASK_NAMES), type);
             }
         } else if (choice == 1) {
             String name = "j" + random.nextInt(TASK_NAMES);
             account.cancelTask(name);
             run.script.add(model -> model.tasks.remove(name));
         }
+    }
+
+    private void start(Run run, Entity<Account> account, String name, Task<Account, Long> type) {
+        long task = audit.nextId();
+        account.start(name, type, task);
+        run.tasks.add(task);
+        audit.tasks.onCreated(Step.resultOf(task), run.lineage.then(type.name() + " " + name));
+        run.script.add(model -> model.tasks.put(name, Step.resultOf(task)));
     }
 
     private void act(Run run, Entity<Account> account) {
@@ -165,6 +186,7 @@ record Rules(
                         next(run, Step.Kind.TIMER),
                         Instant.ofEpochMilli((run.now.toEpochMilli() / unit + random.nextInt(4)) * unit));
                 account.schedule(timer, due.time(), due.step());
+                audit.tasks.onCreated(due.step(), run.lineage.then("timer " + timer));
                 run.script.add(model -> model.timers.put(timer, due));
             }
             default -> {
@@ -197,6 +219,10 @@ record Rules(
             account.send(type, to, step);
             audit.uncompensated.add(step);
         }
+        Lineage lineage = run.lineage.then(to + " "
+                + run.mail.stream().filter(mail -> mail.to().equals(to)).count());
+        audit.tasks.onCreated(step, lineage);
+        audit.tasks.onCreated(step.as(Step.Kind.REFUND), lineage.then("refund"));
         run.mail.add(new Mail(step, run.key, to, hasRefund));
     }
 

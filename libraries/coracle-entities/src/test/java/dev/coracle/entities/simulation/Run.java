@@ -21,6 +21,8 @@ final class Run {
     /** The IDs of the tasks that this run has started. */
     final List<Long> tasks = new ArrayList<>();
 
+    Lineage lineage;
+
     boolean emits;
     boolean hasSucceeded;
 

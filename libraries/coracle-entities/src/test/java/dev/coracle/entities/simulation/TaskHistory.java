@@ -12,6 +12,8 @@ final class TaskHistory {
     private final Audit audit;
     private final Map<Long, String> keysByTask = new HashMap<>();
     private final Map<String, Long> tasksByKey = new HashMap<>();
+    private final Map<Lineage, String> keysByLineage = new HashMap<>();
+    private final Map<Step, Lineage> lineages = new HashMap<>();
     private final Set<Long> retriedByOperator = new HashSet<>();
 
     /** The earliest start of an attempt, by the task's ID and the number of earlier failures. */
@@ -47,11 +49,35 @@ final class TaskHistory {
         firstStarts.putIfAbsent(List.of(task, failures), now);
     }
 
+    /** Returns the lineage of a timer or message. A task has that of its result. */
+    synchronized Lineage lineageOf(Step step) {
+        return lineages.get(step);
+    }
+
+    synchronized void onCreated(Step step, Lineage lineage) {
+        lineages.put(step, lineage);
+    }
+
     synchronized void onHandlerCall(long task, String key) {
         String firstKey = keysByTask.computeIfAbsent(task, absent -> key);
         long firstTask = tasksByKey.computeIfAbsent(key, absent -> task);
         audit.require(firstKey.equals(key), Promise.TASK_KEYS, "task %d has the keys %s and %s", task, firstKey, key);
-        audit.require(firstTask == task, Promise.TASK_KEYS, "tasks %d and %d have the key %s", firstTask, task, key);
+        Lineage lineage = lineageOf(Step.resultOf(task));
+        audit.require(
+                lineage.path().equals(lineageOf(Step.resultOf(firstTask)).path()),
+                Promise.TASK_KEYS,
+                "tasks %d and %d have the key %s",
+                firstTask,
+                task,
+                key);
+        String earlierKey = keysByLineage.computeIfAbsent(lineage, absent -> key);
+        audit.require(
+                earlierKey.equals(key) || !lineage.keepsKeys(),
+                Promise.REPEATED_KEYS,
+                "%s has the keys %s and %s",
+                lineage,
+                earlierKey,
+                key);
     }
 
     synchronized void onOperatorRetry(long task) {

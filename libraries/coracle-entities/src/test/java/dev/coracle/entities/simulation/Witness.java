@@ -182,6 +182,7 @@ final class Witness implements InvocationHandler {
         if (turn.roomBytes() == 0 && turn.hasReceivedTooMuch()) {
             audit.saw("a full shard");
         }
+        rules.level().set(turn.requiredLevel());
         Rules.CURRENT.set(rules);
         try {
             long messages = rules.messages().get();
